@@ -1,9 +1,10 @@
 // Replaces the data of a region, for a restore and for a major upgrade. The new data are built on the future primary,
 // and the former data stay until --accept. On the former primary they are unchanged, and --back returns to them.
 // node/data/swap.ts names the directories.
+import { callNode } from '../lib/host/hosts.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { findNode, getAttribute, type View } from '../lib/pacemaker/cib/region-view.ts';
-import { restoreNodeFilesArgv, saveNodeFilesArgv } from '../lib/postgres/data/node-files.ts';
+import { nodeFilesCall } from '../node/data/node-files.ts';
 import {
   listEarlierDataSteps,
   listStartAndCloneSteps,
@@ -44,13 +45,10 @@ export async function copyConfigurationFiles(
   { successor, from }: Procedure,
   data: string,
 ): Promise<void> {
-  const file = `${data}.tar`;
-  for (const argv of [
-    saveNodeFilesArgv(from.data, file),
-    restoreNodeFilesArgv(data, file),
-    ['rm', '--', file] as const,
-  ])
-    await runAsPostgres(region, successor, argv);
+  const [archive, where] = [`${data}.tar`, { on: successor, user: 'postgres', seconds: Infinity }];
+  await callNode(region.hosts, where, nodeFilesCall, { step: 'save', data: from.data, archive });
+  await callNode(region.hosts, where, nodeFilesCall, { step: 'restore', data, archive });
+  await runAsPostgres(region, successor, ['rm', '--', archive]);
 }
 
 /** Returns the `timeline` attributes of all nodes as one text. Every promotion changes this text. */

@@ -1,29 +1,35 @@
 // Saves the files of the data directory that differ from node to node, such as the configuration. Restores these files
 // after a rewind or clone. docs/decisions/0014.
 import { exists, deleteFile } from '../../lib/host/files/disk.ts';
-import type { Argv, Result } from '../../lib/host/processes/exec.ts';
+import { referToCall } from '../../lib/host/node-calls/call.ts';
+import type { Exec } from '../../lib/host/processes/exec.ts';
 import { execAs } from '../../lib/host/identity.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
-import { restoreNodeFilesArgv, saveNodeFilesArgv, findUnwritableArgv } from '../../lib/postgres/data/node-files.ts';
+import type { nodeFilesCall } from '../../node/data/node-files.ts';
 import { classifyMissingData } from '../../lib/postgres/data/data-directory.ts';
 import { buildPreservedWalPath } from '../look/rejoin-facts.ts';
 import { readStartedRewind } from '../records/rewind.ts';
-import { expectSuccess } from '../../lib/postgres/client/libpq/stderr.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 
 const tarFileName = 'own-files.tar';
 
-function runAsServiceUser(context: ActionContext, argv: Argv): Promise<Result> {
-  return execAs(context.user, context.exec)({ argv, timeoutMs: timeLeftMs(context) });
-}
+const callNodeFiles = referToCall<typeof nodeFilesCall>('node-files');
+
+const limitExec =
+  (context: ActionContext): Exec =>
+  (command) =>
+    context.exec({ ...command, timeoutMs: timeLeftMs(context) });
 
 /**
  * Saves this node's own files as a tar file in `folder`. Call this function before a rewind, because pg_rewind replaces
  * these files by the primary's.
  */
 export async function saveNodeFiles(folder: string, context: ActionContext): Promise<void> {
-  const argv = saveNodeFilesArgv(context.call.parameters.pgdata, `${folder}/${tarFileName}`);
-  expectSuccess('saving the files of this node', await runAsServiceUser(context, argv));
+  await callNodeFiles(
+    limitExec(context),
+    { step: 'save', data: context.call.parameters.pgdata, archive: `${folder}/${tarFileName}` },
+    { user: context.user.name, what: 'saving the files of this node' },
+  );
 }
 
 /**
@@ -37,7 +43,11 @@ export async function restoreNodeFiles(folder: string, context: ActionContext): 
 }
 
 async function extractNodeFiles(file: string, data: string, context: ActionContext): Promise<void> {
-  expectSuccess('restoring the files of this node', await runAsServiceUser(context, restoreNodeFilesArgv(data, file)));
+  await callNodeFiles(
+    limitExec(context),
+    { step: 'restore', data, archive: file },
+    { user: context.user.name, what: 'restoring the files of this node' },
+  );
 }
 
 /**
@@ -72,7 +82,9 @@ export async function restoreNodeFilesInBackup(from: string, copy: string, conte
  * none.
  */
 export async function findUnwritableFileError(context: ActionContext): Promise<string | undefined> {
-  const { stdout, stderr } = await runAsServiceUser(context, findUnwritableArgv(context.call.parameters.pgdata));
+  const tests = ['(', '-type', 'f', '-o', '-type', 'd', ')', '!', '-writable'];
+  const argv = ['find', context.call.parameters.pgdata, '-xdev', ...tests, '-print', '-quit'] as const;
+  const { stdout, stderr } = await execAs(context.user, limitExec(context))({ argv });
   const found = stdout.split('\n')[0] ?? '';
   if (found !== '') return `${context.user.name} cannot write to ${found}, so a rewind would fail half-way`;
   return stderr.trim() === '' ? undefined : stderr.trim().split('\n')[0];

@@ -10,9 +10,8 @@ import { execAs } from '../../lib/host/identity.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import type { ControlData } from '../../lib/postgres/data/controldata.ts';
 import { parseLsn } from '../../lib/postgres/wal/lsn.ts';
-import { expectSuccess } from '../../lib/postgres/client/libpq/stderr.ts';
-import { rewindScripts, volumeScriptArgv } from '../../lib/postgres/data/clone-script.ts';
-import { recoverInSingleUserMode } from '../../lib/postgres/data/crash-recovery.ts';
+import { moveTablespacesForRewind } from '../../node/data/replace-data.ts';
+import { recoverInSingleUserMode } from '../../node/data/single-user-recovery.ts';
 import { copySegments, rewindArgv } from '../../lib/postgres/data/rewind.ts';
 import { buildSegmentName, type WalSpan } from '../../lib/postgres/wal/timeline-history.ts';
 import { isSegmentName, selectSegments } from '../../lib/postgres/wal/wal-files.ts';
@@ -20,12 +19,7 @@ import { parseCommitList, printTransactionsArgv, runWaldump, type CommitList } f
 import { readControlData } from '../look/control-file.ts';
 import { takeBaseBackup, putBaseBackupInPlace, deleteOldData } from './base-backup.ts';
 import { restoreNodeFiles, saveNodeFiles } from './node-files.ts';
-import {
-  buildDataReplacement,
-  buildPreservedWalPath,
-  querySourceSize,
-  runRejoinProgram,
-} from '../look/rejoin-facts.ts';
+import { buildDataReplacement, buildPreservedWalPath, querySourceSize } from '../look/rejoin-facts.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 import { type StepOutcome, type NamedStep } from './outcome.ts';
 import { killLeftoverPrograms } from '../look/primary-connection.ts';
@@ -245,8 +239,9 @@ async function rewindData(name: string, context: ActionContext): Promise<string>
   );
   copySegments(segments, { from: folder, to: join(data, 'pg_wal'), user: context.user });
   copyControlFile(folder, join(data, 'global'), context);
-  const moveTablespaces = await prepareTablespaceMoves(context);
-  await moveTablespaces('before');
+  const source = await querySourceSize(context, timeLeftMs(context));
+  const replacement = buildDataReplacement(context);
+  await moveTablespacesForRewind(replacement, 'beforeRewind', source);
   const progress = createProgressWriter('rewind', context);
   const result = await runPgRewind(context, rewindArgv(getRewindTarget(context), 'database'), progress.follow);
   await progress.settled();
@@ -254,20 +249,9 @@ async function rewindData(name: string, context: ActionContext): Promise<string>
     writePreservedWalRecord(context.call, name, { ...record, noRewind: describePermanentFailure(result) });
     return '';
   }
-  const note = await moveTablespaces('after');
+  const note = await moveTablespacesForRewind(replacement, 'afterRewind', source);
   markPrimarysWalArchived(context);
   await restoreNodeFiles(folder, context);
   writePreservedWalRecord(context.call, name, { ...record, rewound: true });
   return note;
-}
-
-/** Returns the function that moves the tablespaces into a side directory before pg_rewind, and back after it. */
-async function prepareTablespaceMoves(context: ActionContext): Promise<(when: 'before' | 'after') => Promise<string>> {
-  const source = await querySourceSize(context, timeLeftMs(context));
-  const { data } = buildDataReplacement(context).paths;
-  return async (when) => {
-    const result = await runRejoinProgram(context, volumeScriptArgv(rewindScripts[when], { data, source }));
-    expectSuccess('moving the tablespaces', result);
-    return result.stderr.trim();
-  };
 }

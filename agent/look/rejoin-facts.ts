@@ -3,13 +3,13 @@
 import { join } from 'node:path';
 import { exists, listDirectory } from '../../lib/host/files/disk.ts';
 import { asPathOwner, asServiceUser } from '../../lib/host/files/as-owner.ts';
-import { OperationalError, type Argv, type Result } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Argv, type Exec, type Result } from '../../lib/host/processes/exec.ts';
 import { inputScriptArgv } from '../../lib/host/processes/shell.ts';
 import { execAs } from '../../lib/host/identity.ts';
 import { hasSystemd } from '../../lib/host/processes/systemd.ts';
 import { parseSourceSize, sourceSizeArgv, type SourceSize } from '../../lib/postgres/data/base-backup.ts';
 import { classifyMissingData, buildDataPaths } from '../../lib/postgres/data/data-directory.ts';
-import { inspectRoomForCopy, type DataReplacement } from '../../lib/postgres/data/replace-data.ts';
+import { inspectRoomForCopy, type DataReplacement } from '../../node/data/replace-data.ts';
 import { readConfiguredValues } from '../../lib/postgres/data/crash-recovery.ts';
 import { UnreadableSettings } from '../../lib/postgres/settings/config-files.ts';
 import { parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
@@ -196,11 +196,16 @@ export function runRejoinScript(context: ActionContext, script: string, timeoutM
   );
 }
 
+/** Its node calls run in the same directory as `runRejoinProgram`. */
 export function buildDataReplacement(context: ActionContext, timeoutMs?: number): DataReplacement {
   const { call, user, exec } = context;
   const { pgctl, pgdata } = call.parameters;
   const paths = asPathOwner(`${pgdata}/PG_VERSION`, user, () => buildDataPaths(pgdata));
-  return { pgctl, user, exec, paths, runScript: (argv) => runRejoinProgram(context, argv, timeoutMs) };
+  const execCall: Exec = (command) =>
+    withPrimaryClient(context, ({ folder }) =>
+      exec({ ...command, cwd: folder, timeoutMs: timeoutMs ?? timeLeftMs(context) }),
+    );
+  return { pgctl, user, exec, paths, execCall };
 }
 
 /** Returns the size and the tablespaces of the primary. Throws `OperationalError`. */

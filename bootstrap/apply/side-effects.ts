@@ -137,8 +137,9 @@ async function runCommand(
     if (result.code !== 1 || otherwise === undefined) return result;
     return hosts.run(on, { argv: otherwise.run, inputFile: otherwise.inputFile });
   }
-  const source = await hosts.run(inputFrom.on, { argv: inputFrom.run });
-  return source.code === 0 ? hosts.run(on, { argv, input: source.stdout, ...follow }) : { ...source, stdout: '' };
+  const { toInput = ({ stdout }) => stdout, input: request = '' } = inputFrom;
+  const source = await hosts.run(inputFrom.on, { argv: inputFrom.run, input: request });
+  return source.code === 0 ? hosts.run(on, { argv, input: toInput(source), ...follow }) : { ...source, stdout: '' };
 }
 
 /**

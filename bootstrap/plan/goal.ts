@@ -21,9 +21,9 @@ export type Command = {
   readonly otherwise?: Readonly<{ run: Argv; inputFile: string }>;
   /**
    * A command on another node, whose output becomes the standard input of this command. That output is never printed or
-   * logged.
+   * logged. `toInput` makes the input from it, such as the request of a node call.
    */
-  readonly inputFrom?: Pick<Command, 'on' | 'run'>;
+  readonly inputFrom?: Pick<Command, 'on' | 'run' | 'input'> & { readonly toInput?: (result: Result) => string };
   /**
    * The texts that other programs will read from the written file, and that these programs test before the goal's first
    * command.

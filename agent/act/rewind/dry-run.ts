@@ -6,7 +6,6 @@ import { deleteFile, exists, renameFile, replaceFile } from '../../../lib/host/f
 import type { Argv, Result } from '../../../lib/host/processes/exec.ts';
 import { formatErrorMessage } from '../../../lib/host/system-error.ts';
 import { expectSuccess, extractErrors } from '../../../lib/postgres/client/libpq/stderr.ts';
-import { rewindScripts, volumeScriptArgv } from '../../../lib/postgres/data/clone-script.ts';
 import { findLackOfRoom } from '../../../lib/postgres/data/disk-space.ts';
 import {
   findSegmentMissingForRewind,
@@ -21,6 +20,7 @@ import { needsCheckpointForRewind, requestCheckpoint } from '../../../lib/postgr
 import type { Lsn } from '../../../lib/postgres/wal/lsn.ts';
 import { expandRestoreCommand } from '../../../lib/postgres/wal/restore-command.ts';
 import { shiftSegmentName } from '../../../lib/postgres/wal/wal-files.ts';
+import { findRewindObstacle } from '../../../node/data/replace-data.ts';
 import { timeLeftMs, type ActionContext } from '../../context.ts';
 import { readControlData } from '../../look/control-file.ts';
 import { describeComparedServers, findMissingSegmentAt } from '../../look/divergence.ts';
@@ -168,9 +168,7 @@ async function findWalMissingForRewind(fork: Lsn, context: ActionContext): Promi
 /** Returns why this node cannot hold the primary's tablespaces, or what the primary has gained; undefined if it can. */
 async function findVolumeObstacle(context: ActionContext): Promise<string | undefined> {
   const source = await querySourceSize(context, timeLeftMs(context));
-  const { data } = buildDataReplacement(context).paths;
-  const result = await runRejoinProgram(context, volumeScriptArgv(rewindScripts.check, { data, source }));
-  return result.code === 0 ? undefined : describePermanentFailure(result);
+  return findRewindObstacle(buildDataReplacement(context), source);
 }
 
 /**

@@ -8,13 +8,15 @@ import {
 } from '../../files/host-access.ts';
 import { formatRule, type AccessRecord } from '../../../region/access/access-file.ts';
 import type { RegionContext } from '../../context.ts';
-import { buildUnchangedCheck } from '../../files/data-directory.ts';
+import { buildSettingsEdit } from '../../files/data-directory.ts';
 import { getHostFacts, type HostFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
 import { listProblemsOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 import { reloadCommand } from './data/standby-data.ts';
 import { encodeLosslessly } from '../../../lib/host/files/lossless-text.ts';
 import { getOwn } from '../../../lib/own-property.ts';
+import { hashText } from '../../../lib/host/files/transfer.ts';
+import { checkUnchangedCall } from '../../../node/data/settings-files.ts';
 import { hideAccessPassword } from '../../../region/access/access-line.ts';
 
 const describeRecord = (record: AccessRecord): string => `line ${String(record.line)} "${formatRule(record)}"`;
@@ -50,9 +52,10 @@ export function buildAccessWrittenGoal(context: RegionContext): Goal {
     const { text, removed } = mergeHostAccess(context, host);
     const copies = removed.length > 0;
     const copyNote = copies ? `, and keep a copy: ${accessFile.path}.before-cfha` : '';
-    const { argv, input } = buildUnchangedCheck(accessFile.path, { known: host.access, copies });
+    const known = host.access === undefined ? null : hashText(host.access);
+    const check = buildSettingsEdit(checkUnchangedCall, { file: accessFile.path, known, copies });
     return [
-      { on, summary: `check that ${accessFile.path} is unchanged${copyNote}`, run: argv, input },
+      { on, summary: `check that ${accessFile.path} is unchanged${copyNote}`, ...check },
       writeFileCommand(on, { ...accessFile, content: text, bytes: encodeLosslessly(text).length }),
       ...(host.server.state === 'stopped' ? [] : [reloadCommand(context, on)]),
     ];

@@ -9,9 +9,10 @@ import { setAgentInFileArgv } from '../../../lib/pacemaker/cib/migration.ts';
 import * as pcs from '../../../lib/pacemaker/pcs.ts';
 import { parseConninfoOrEmpty } from '../../../lib/postgres/client/conninfo.ts';
 import { formatPassfileLine } from '../../../lib/postgres/client/passfile.ts';
+import { includeSettingsCall } from '../../../node/data/settings-files.ts';
 import { attributes } from '../../../meta/attributes.ts';
 import type { RegionContext } from '../../context.ts';
-import { includeCfhaConfArgv } from '../../files/data-directory.ts';
+import { buildSettingsEdit } from '../../files/data-directory.ts';
 import { adoptionFiles, adoptionFolder, executablePath } from '../../../region/inventory/paths.ts';
 import { findReplicationAddress } from '../../../region/inventory/virtual-ips.ts';
 import { findClusterFacts, findClusterHost, getHostFacts, type Facts } from '../../look/facts.ts';
@@ -65,7 +66,11 @@ export function buildDataAdoptedGoals(context: RegionContext): Goal[] {
           ...open.map((name) => testNewFilesCommand(context, name, getHostFacts(facts, name))),
           ...open.flatMap((name) => [
             ...listDefaultPassfileCommands(context, facts, name),
-            { on: name, summary: 'include cfha.conf in postgresql.conf', run: includeCfhaConfArgv(layout.data) },
+            {
+              on: name,
+              summary: 'include cfha.conf in postgresql.conf',
+              ...buildSettingsEdit(includeSettingsCall, { data: layout.data }),
+            },
             ...serverFiles.map((file) => writeFileCommand(name, file)),
             reloadCommand(context, name),
           ]),

@@ -19,7 +19,8 @@ import {
 } from './nodes.ts';
 import { reloadCommand, isManagedByPacemaker } from './data/standby-data.ts';
 import { standbyLimitNames, parseIntegerSetting } from '../../../lib/postgres/settings/standby-limits.ts';
-import { commentOutSettingsArgv } from '../../files/data-directory.ts';
+import { commentOutCall } from '../../../node/data/settings-files.ts';
+import { buildSettingsEdit } from '../../files/data-directory.ts';
 import { listSettingsToRemove } from '../foreign-settings.ts';
 import { testNewFilesCommand } from '../../files/host-access.ts';
 
@@ -71,7 +72,11 @@ function listSettingRemovalCommands(context: RegionContext, on: string, host: Ho
   const removed = listSettingsToRemove(context, host);
   return [...Map.groupBy(removed, ({ file }) => file)].map(([file, lines]) => {
     const summary = `remove ${lines.map(({ name }) => name).join(', ')} from ${file}, and keep a copy: ${file}.before-cfha`;
-    return { on, summary, run: commentOutSettingsArgv(context.layout.data, file, lines) };
+    return {
+      on,
+      summary,
+      ...buildSettingsEdit(commentOutCall, { file, lines: lines.map(({ line, name }) => ({ line, name })) }),
+    };
   });
 }
 

@@ -177,6 +177,14 @@ export function removeTree(path: string, device?: number): void {
   rmdirSync(raw(path));
 }
 
+/** Like `removeTree`, but the directory itself stays. */
+export function emptyDirectory(directory: string): void {
+  const device = findTarget(directory)?.dev;
+  for (const name of readNames(directory)) removeTree(`${directory}/${name}`, device);
+}
+
+export const setMode = (path: string, mode: number): void => chmodSync(raw(path), mode);
+
 /**
  * Copies files, links and directories with their modes and times, and flushes each copy. The caller flushes the
  * directory that has `to`.

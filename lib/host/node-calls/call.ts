@@ -53,18 +53,20 @@ export function buildGoalCall<Request>(
 /** Throws `OperationalError` if the call has failed, or if its answer has another form than the declared one. */
 export function parseCallAnswer<Answer>(
   call: Pick<NodeCall<unknown, Answer>, 'name' | 'answer'>,
-  { code, stdout, stderr, failure }: Result,
+  result: Result,
 ): Answer {
-  if (code !== 0) {
-    const lastLine = stderr.trim().split('\n').at(-1) ?? '';
-    throw new OperationalError(failure ?? (lastLine || `exit code ${String(code)}`));
-  }
-  const parsed = call.answer.safeParse(readAnswerLine(stdout));
+  if (result.code !== 0) throw new OperationalError(describeFailure(result));
+  const parsed = call.answer.safeParse(readAnswerLine(result.stdout));
   if (parsed.success) return parsed.data;
   const [issue] = parsed.error.issues;
   throw new OperationalError(
     `the answer to ${call.name} is invalid: ${issue?.path.join('.') ?? ''} ${issue?.message ?? ''}`,
   );
+}
+
+function describeFailure({ code, stderr, failure }: Result): string {
+  const lastLine = stderr.trim().split('\n').at(-1) ?? '';
+  return failure ?? (lastLine || `exit code ${String(code)}`);
 }
 
 /** The answer is the last line, because the start-up file of a login shell may print lines too. */
@@ -97,4 +99,25 @@ export async function callWith<Request, Answer>(
 ): Promise<Answer> {
   const limit = seconds === Infinity ? {} : { timeoutMs: seconds * 1000 };
   return parseCallAnswer(call, await exec({ ...buildCallCommand(call, request, user), ...limit, ...rest }));
+}
+
+type Schemas = Readonly<{ request: z.ZodType; answer: z.ZodType }>;
+
+/** Makes a call on this host. `what` begins the message of a failure, which is thrown as `OperationalError`. */
+export type CallOnThisHost<Call extends Schemas> = (
+  exec: Exec,
+  request: z.infer<Call['request']>,
+  options: Readonly<{ user: string; what: string }>,
+) => Promise<z.infer<Call['answer']>>;
+
+/**
+ * For the agent, which must load neither zod nor the module of a call: `referToCall<typeof call>(name)` needs only
+ * `import type`. The answer is not validated, so `exec` must be one of this host, where this very build answers.
+ */
+export function referToCall<Call extends Schemas>(name: string): CallOnThisHost<Call> {
+  return async (exec, request, { user, what }) => {
+    const result = await exec({ argv: [...nodeCallWords, name, user], input: JSON.stringify({ request }) });
+    if (result.code !== 0) throw new OperationalError(`${what}: ${describeFailure(result)}`);
+    return readAnswerLine(result.stdout) as z.infer<Call['answer']>;
+  };
 }

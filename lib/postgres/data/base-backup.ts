@@ -1,6 +1,7 @@
 // Builds the commands that take and verify a base backup, and reads their output.
 // https://www.postgresql.org/docs/current/app-pgbasebackup.html
 import { dirname } from 'node:path';
+import { encodeLosslessly } from '../../host/files/lossless-text.ts';
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
 import { extractErrors } from '../client/libpq/stderr.ts';
 
@@ -48,6 +49,13 @@ export function formatScanCommand(rateMb: number): string {
 export function formatTablespaceMapping(location: string, into: string): string {
   const escape = (path: string): string => path.replaceAll('=', '\\=');
   return `--tablespace-mapping=${escape(location)}=${escape(into)}`;
+}
+
+/** Node.js passes only UTF-8 as an argument, so xargs(1) appends the options if a path has another encoding. */
+export function addTablespaceMappings(argv: Argv, mappings: readonly string[]): Argv {
+  if (mappings.every((one) => one.isWellFormed())) return [...argv, ...mappings];
+  const bytes = [...encodeLosslessly(mappings.join('\0'))].map((byte) => `\\${byte.toString(8).padStart(3, '0')}`);
+  return ['sh', '-c', 'printf "$0" | xargs -0 -x -n 1000000 "$@"', bytes.join(''), ...argv];
 }
 
 /**
@@ -139,8 +147,8 @@ select sum(bytes) filter (where oid = 1663), coalesce(string_agg(oid || ':' || b
  || translate(encode(convert_to(location, getdatabaseencoding()), 'base64'), chr(10), ''), ' ' order by oid) filter (where oid <> 1663), '')
 from sized`;
 
-/** Matches the answer to `sourceSizeSql`, in JavaScript and in `grep -E`. */
-export const sourceSizePattern = '(0|[1-9][0-9]{0,14})[|]([0-9]{1,10}:(0|[1-9][0-9]{0,14}):[A-Za-z0-9+/=]+( |$))*';
+/** Matches the answer to `sourceSizeSql`. */
+const sourceSizePattern = '(0|[1-9][0-9]{0,14})[|]([0-9]{1,10}:(0|[1-9][0-9]{0,14}):[A-Za-z0-9+/=]+( |$))*';
 
 /**
  * Returns the psql command that prints the primary's size and tablespaces. `service`: an entry of a libpq service file.
@@ -159,9 +167,4 @@ export function parseSourceSize({ code, stdout, stderr, failure }: Result): Sour
     location,
   }));
   return { bytes: parseInt(line, 10), tablespaces };
-}
-
-/** Returns the text that `parseSourceSize` has read. */
-export function formatSourceSize({ bytes, tablespaces }: SourceSize): string {
-  return `${bytes}|${tablespaces.map((one) => `${one.oid}:${one.bytes}:${one.location}`).join(' ')}`;
 }

@@ -1,5 +1,5 @@
-// Checks whether a base backup fits next to the data directory of this host. clone-script.ts also checks the other file
-// systems.
+// Checks whether a base backup fits next to the data directory of this host. node/data/clone-room.ts also checks the
+// other file systems.
 import { statfsSync } from 'node:fs';
 
 /**

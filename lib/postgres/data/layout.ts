@@ -94,7 +94,8 @@ export function findMountObstacle(directory: string, mount: string | undefined):
 /** Returns why one of the tablespaces cannot be kept beside the data directory `data`; undefined if all can. */
 export function findInnerTablespace(data: string, tablespaces: readonly Tablespace[]): string | undefined {
   const inner = tablespaces.find(({ location }) => isWithin(resolve(data, location), data));
-  return inner === undefined
-    ? undefined
-    : `the tablespace ${inner.oid} is in ${inner.location}, inside the data directory. Move its tables to a tablespace outside, and drop it`;
+  return inner === undefined ? undefined : describeInnerTablespace(inner);
 }
+
+export const describeInnerTablespace = ({ oid, location }: Tablespace): string =>
+  `the tablespace ${oid} is in ${location}, inside the data directory. Move its tables to a tablespace outside, and drop it`;

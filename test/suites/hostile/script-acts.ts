@@ -2,18 +2,18 @@
 // other.
 //   node test/suites/hostile/script-acts.ts ACT DATA SOCKET BINDIR    ACT: a key of `acts`
 import { dirname } from 'node:path';
-import {
-  adaptImportedDataArgv,
-  buildUnchangedCheck,
-  commentOutSettingsArgv,
-  includeCfhaConfArgv,
-  prepareDirectoryArgv,
-  renameCompleteDirectoryArgv,
-} from '../../../bootstrap/files/data-directory.ts';
+import { buildSettingsEdit } from '../../../bootstrap/files/data-directory.ts';
 import { writeFileArgv } from '../../../lib/host/files/transfer.ts';
-import type { Command } from '../../../lib/host/processes/exec.ts';
-import { localExec } from '../../../lib/host/processes/local.ts';
 import { buildCallCommand } from '../../../lib/host/node-calls/call.ts';
+import type { Argv, Command } from '../../../lib/host/processes/exec.ts';
+import { localExec } from '../../../lib/host/processes/local.ts';
+import { nameDirectoryCall, prepareDirectoryCall } from '../../../node/data/new-directory.ts';
+import {
+  adaptDataCall,
+  checkUnchangedCall,
+  commentOutCall,
+  includeSettingsCall,
+} from '../../../node/data/settings-files.ts';
 
 type Call = Pick<Command, 'argv' | 'input'>;
 
@@ -25,6 +25,7 @@ const write = (path: string, input: string): Call => ({
   argv: writeFileArgv({ path, mode: '0600', owner: 'postgres', bytes: input.length }),
   input,
 });
+const edit = ({ run, input }: { run: Argv; input: string }): Call => ({ argv: run, input });
 const script = (input: string): Call => ({ argv: ['sh', '-s'], input });
 
 /** Returns the facts of a recorded region whose server is this one. */
@@ -43,15 +44,17 @@ async function readLocalCib() {
 const acts: Readonly<Record<string, () => readonly Call[] | Promise<readonly Call[]>>> = {
   settings: () => [
     write(`${data}/cfha.conf`, "listen_addresses = ''\n"),
-    { argv: includeCfhaConfArgv(data) },
-    { argv: commentOutSettingsArgv(data, `${data}/postgresql.auto.conf`, [{ line: 3, name: 'port' }]) },
-    buildUnchangedCheck(`${data}/pg_hba.conf`, { known: undefined, copies: true }),
+    edit(buildSettingsEdit(includeSettingsCall, { data })),
+    edit(
+      buildSettingsEdit(commentOutCall, { file: `${data}/postgresql.auto.conf`, lines: [{ line: 3, name: 'port' }] }),
+    ),
+    edit(buildSettingsEdit(checkUnchangedCall, { file: `${data}/pg_hba.conf`, known: null, copies: true })),
     write(`${data}/pg_hba.conf`, 'local all all peer\n'),
   ],
   directories: () => [
-    { argv: adaptImportedDataArgv(data, 15) },
-    { argv: prepareDirectoryArgv(building, bindir) },
-    { argv: renameCompleteDirectoryArgv(building, `${home}/new`) },
+    edit(buildSettingsEdit(adaptDataCall, { data, version: 15 })),
+    buildCallCommand(prepareDirectoryCall, { building, bindir, user: 'postgres' }),
+    buildCallCommand(nameDirectoryCall, { building, data: `${home}/new`, user: 'postgres' }),
   ],
   look: async () => {
     const { buildLookRequest } = await import('../../../bootstrap/look/look-request.ts');

@@ -3,7 +3,7 @@
 import { copyFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { localExec } from '../../../lib/host/processes/local.ts';
-import { recoverInSingleUserMode } from '../../../lib/postgres/data/crash-recovery.ts';
+import { recoverInSingleUserMode } from '../../../node/data/single-user-recovery.ts';
 import { runSwapSteps } from '../../../update/replacement.ts';
 import { upgradeData } from '../../../update/upgrade-data.ts';
 import {

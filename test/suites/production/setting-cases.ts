@@ -3,7 +3,8 @@
 import { appendFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RegionContext } from '../../../bootstrap/context.ts';
-import { includeCfhaConfArgv } from '../../../bootstrap/files/data-directory.ts';
+import { buildSettingsEdit } from '../../../bootstrap/files/data-directory.ts';
+import { includeSettingsCall } from '../../../node/data/settings-files.ts';
 import { formatServerSettings } from '../../../bootstrap/files/server-settings.ts';
 import { listSettingTooLowFindings } from '../../../bootstrap/preflight/findings/settings/setting-use.ts';
 import { collectSourceFindings } from '../../../bootstrap/preflight/probes.ts';
@@ -131,7 +132,8 @@ async function compareAdoption(stage: Stage): Promise<void> {
   await runScript(server, 'ALTER ROLE postgres RESET ALL');
   const { spec, layout } = buildContext(server, { settings });
   writeFileSync(join(server.data, 'cfha.conf'), formatServerSettings(spec, layout));
-  await mustRun(includeCfhaConfArgv(server.data));
+  const include = buildSettingsEdit(includeSettingsCall, { data: server.data });
+  await mustRun(include.run, include.input);
   await stop(server, 'fast');
   await start(server, "listen_addresses = ''");
   expectPlanned(notes, before, await showAll(server));

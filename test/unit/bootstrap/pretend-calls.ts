@@ -7,6 +7,7 @@ export function called(run: readonly string[]): { program: string; args: readonl
   const words = run[0] === 'env' ? run.slice(run.indexOf('--') + 1) : run;
   const [program = '', , , script = ''] = words;
   if (script === 'keep-sbd') return called(words.slice(5));
+  if (program === 'timeout') return called(words.slice(2));
   if (words[1] === 'node-call') return { program: words[2] ?? '', args: words.slice(3) };
   return program === 'sh'
     ? { program: script, args: words.slice(4) }

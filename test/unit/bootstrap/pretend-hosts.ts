@@ -249,7 +249,8 @@ export class PretendHosts implements SideEffects {
       host.access = accessAfter(host, place, sent);
       return undefined;
     },
-    keep: ({ host: { access }, sent }) => (access === undefined || sent === hashText(access) ? undefined : 'changed'),
+    'check-unchanged': ({ host: { access }, sent }) =>
+      access === undefined || sent.includes(hashText(access)) ? undefined : 'changed',
     'test-configuration': () => undefined,
     ...nodeFileEffects,
     systemctl: ({ host, args: [verb = '', ...words] }) => {
@@ -297,15 +298,15 @@ export class PretendHosts implements SideEffects {
     crm_attribute: succeeds,
     'corosync-cfgtool': succeeds,
     rm: ({ host, args }) => void Reflect.deleteProperty(host.files, args.at(-1) ?? ''),
-    prepare: ({ host }) => void (host.unfinished = false),
+    'prepare-directory': ({ host }) => void (host.unfinished = false),
     initdb: ({ host }) => (host.unfinished ? 'directory is not empty' : void (host.unfinished = true)),
     unpack: ({ host }) => (host.unfinished ? 'directory is not empty' : void (host.unfinished = true)),
     clone: ({ host, sent }) => (host.unfinished || sent !== 'source-secret\n' ? 'no' : void (host.unfinished = true)),
     'copy-old': ({ host }) => (host.unfinished ? 'directory is not empty' : void (host.unfinished = true)),
     describe: ({ host }) => (host.unfinished || host.data.state === 'foreign' ? undefined : 'no server'),
     ...sourceEffects,
-    settle: ({ host }) => (host.unfinished || host.data.state === 'foreign' ? undefined : 'no such directory'),
-    include: ({ host }) => (host.unfinished || host.data.state === 'foreign' ? undefined : 'no such file'),
+    'adapt-data': ({ host }) => (host.unfinished || host.data.state === 'foreign' ? undefined : 'no such directory'),
+    'include-settings': ({ host }) => (host.unfinished || host.data.state === 'foreign' ? undefined : 'no such file'),
     start: ({ host, args: [, data] }) => {
       if (data === this.context.layout.building) return host.unfinished ? undefined : 'no such directory';
       // With a private socket; the same goal stops it.
@@ -319,7 +320,7 @@ export class PretendHosts implements SideEffects {
       if (args.at(-1) === 'reload') host.unloadedFiles = [];
       if (args.at(-1) === 'stop' && args.includes(this.context.layout.data)) host.server = { state: 'stopped' };
     },
-    name: ({ host }) => {
+    'name-directory': ({ host }) => {
       if (!host.unfinished || host.data.state === 'ours') return 'cannot rename';
       host.unfinished = false;
       host.data = ourData(this.context.spec);

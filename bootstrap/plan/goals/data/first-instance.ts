@@ -2,7 +2,7 @@
 // `postgres.source`.
 import { buildGoalCall } from '../../../../lib/host/node-calls/call.ts';
 import type { RegionContext } from '../../../context.ts';
-import { includeCfhaConfArgv, adaptImportedDataArgv, serviceUser } from '../../../files/data-directory.ts';
+import { buildSettingsEdit, serviceUser } from '../../../files/data-directory.ts';
 import { getHostFacts, type HostFacts } from '../../../look/facts.ts';
 import type { Command, Goal } from '../../goal.ts';
 import { parseSourceFacts } from '../../../look/source/source-facts.ts';
@@ -28,6 +28,7 @@ import { testNewFilesCommand } from '../../../files/host-access.ts';
 import { findSocketDirectory } from '../../../files/private-socket.ts';
 import { buildFirstWalCommands } from '../../../wal-volume/goals.ts';
 import { ensureSuperuserCall } from '../../../files/source/superuser.ts';
+import { adaptDataCall, includeSettingsCall } from '../../../../node/data/settings-files.ts';
 
 /**
  * A new instance needs no separate test of its files: it replaces nothing, and starts with them before it gets its
@@ -40,6 +41,11 @@ function listFirstInstanceCommands(context: RegionContext, host: HostFacts): Com
 
 function buildFirstNodeCommand({ layout }: RegionContext, summary: string, run: Command['run']): Command {
   return { on: layout.first.name, summary, run };
+}
+
+function buildIncludeCommand({ layout }: RegionContext, data: string): Command {
+  const summary = 'include cfha.conf in postgresql.conf';
+  return { on: layout.first.name, summary, ...buildSettingsEdit(includeSettingsCall, { data }) };
 }
 
 /**
@@ -74,7 +80,7 @@ function listNewInstanceCommands(context: RegionContext): Command[] {
     ...[...serverFiles, accessFile].map((file) =>
       writeFileCommand(first.name, { ...file, path: file.path.replace(data, () => building) }),
     ),
-    buildFirstNodeCommand(context, 'include cfha.conf in postgresql.conf', includeCfhaConfArgv(building)),
+    buildIncludeCommand(context, building),
     ...recover,
     ...listDatabaseCommands(context, building),
     ...attach,
@@ -96,13 +102,13 @@ function listInPlaceTakeoverCommands(context: RegionContext): Command[] {
   const others = serverFiles.filter(({ path }) => !path.endsWith('/cfha.conf'));
   return [
     buildCarrySettingsCommand(context, data),
-    buildFirstNodeCommand(
-      context,
-      'save the present pg_hba.conf, and adapt the settings',
-      adaptImportedDataArgv(data, version),
-    ),
+    {
+      on: first.name,
+      summary: 'save the present pg_hba.conf, and adapt the settings',
+      ...buildSettingsEdit(adaptDataCall, { data, version }),
+    },
     ...[...others, accessFile].map((file) => writeFileCommand(first.name, file)),
-    buildFirstNodeCommand(context, 'include cfha.conf in postgresql.conf', includeCfhaConfArgv(data)),
+    buildIncludeCommand(context, data),
     ...listDatabaseCommands(context, data),
     ...mark.map((file) => writeFileCommand(first.name, file)),
   ];

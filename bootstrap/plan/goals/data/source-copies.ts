@@ -1,8 +1,9 @@
 // The commands that copy `postgres.source` into the first node's instance, by their place in first-instance.ts.
 import { buildGoalCall, parseCallAnswer, type NodeCall } from '../../../../lib/host/node-calls/call.ts';
 import type { Argv } from '../../../../lib/host/processes/exec.ts';
+import { adaptDataCall } from '../../../../node/data/settings-files.ts';
 import type { RegionContext } from '../../../context.ts';
-import { adaptImportedDataArgv, serviceUser } from '../../../files/data-directory.ts';
+import { buildSettingsEdit, serviceUser } from '../../../files/data-directory.ts';
 import { cloneArgv } from '../../../files/source/physical/clone.ts';
 import { compareCopyArgv, recoverArgv } from '../../../files/source/physical/recovery.ts';
 import { carrySettingsArgv } from '../../../files/source/physical/settings.ts';
@@ -112,7 +113,11 @@ function buildPhysicalCommands(context: RegionContext, copy: readonly Command[],
     fill: [
       ...copy,
       buildCarrySettingsCommand(context, building),
-      buildRootCommand(context, 'adapt the settings of the copied instance', adaptImportedDataArgv(building, version)),
+      {
+        on: context.layout.first.name,
+        summary: 'adapt the settings of the copied instance',
+        ...buildSettingsEdit(adaptDataCall, { data: building, version }),
+      },
     ],
     recover: [buildRootCommand(context, 'replay the WAL of a base backup', recoverArgv(bindir, building))],
     load: [check],
@@ -155,11 +160,11 @@ function buildBackupCommands(context: RegionContext, source: BackupSource): Copy
       separate,
       collect,
       buildCarrySettingsCommand(context, building),
-      buildRootCommand(
-        context,
-        'adapt the settings of the restored instance',
-        adaptImportedDataArgv(building, version),
-      ),
+      {
+        on: context.layout.first.name,
+        summary: 'adapt the settings of the restored instance',
+        ...buildSettingsEdit(adaptDataCall, { data: building, version }),
+      },
     ],
   };
 }

@@ -1,11 +1,12 @@
 // The goals that each standby has a base backup of the first node, and that only Pacemaker runs PostgreSQL.
+import { buildGoalCall, parseCallAnswer } from '../../../../lib/host/node-calls/call.ts';
 import type { Argv } from '../../../../lib/host/processes/exec.ts';
 import { formatCommandLine } from '../../../../lib/host/processes/shell.ts';
-import { addFixedSettings, formatPgOptionsAssignment } from '../../../../lib/postgres/client/session-settings.ts';
-import { firstCloneArgvs } from '../../../../lib/postgres/data/clone-script.ts';
-import { layoutFunctions } from '../../../../lib/postgres/data/layout-script.ts';
+import { formatPgOptionsAssignment } from '../../../../lib/postgres/client/session-settings.ts';
+import { discardFirstCloneCall, firstCloneCall, walLinkCall } from '../../../../node/data/first-clone.ts';
+import { nameDirectoryCall, prepareDirectoryCall } from '../../../../node/data/new-directory.ts';
 import type { RegionContext } from '../../../context.ts';
-import { renameCompleteDirectoryArgv, prepareDirectoryArgv, serviceUser } from '../../../files/data-directory.ts';
+import { serviceUser } from '../../../files/data-directory.ts';
 import { formatTlsConninfo } from '../../../files/tls.ts';
 import { findClusterFacts, getHostFacts, type Facts, type HostFacts } from '../../../look/facts.ts';
 import { hasPostgresResource } from '../../cib/desired-configuration.ts';
@@ -56,7 +57,7 @@ export function prepareDirectoryCommand({ layout }: RegionContext, name: string)
   return {
     on: name,
     summary: 'create an empty directory for the new data',
-    run: prepareDirectoryArgv(layout.building, layout.bindir),
+    ...buildGoalCall(prepareDirectoryCall, { building: layout.building, bindir: layout.bindir, user: serviceUser }),
   };
 }
 
@@ -64,11 +65,9 @@ export function renameDirectoryCommand({ layout }: RegionContext, name: string):
   return {
     on: name,
     summary: `rename the complete directory to ${layout.data}`,
-    run: renameCompleteDirectoryArgv(layout.building, layout.data),
+    ...buildGoalCall(nameDirectoryCall, { building: layout.building, data: layout.data, user: serviceUser }),
   };
 }
-
-const printWalLinkScript = `${layoutFunctions}[ ! -L "$1/pg_wal" ] || link_target "$1/pg_wal"`;
 
 /**
  * Returns the commands that give a node without data a verified base backup of the node `from`, with its tablespaces.
@@ -81,20 +80,24 @@ export function listBaseBackupCommands(
   const { spec, layout } = context;
   const { building, bindir, data, passfile } = layout;
   const conninfo = `host=${from.address} port=${String(spec.postgres.port)} user=${spec.postgres.replication.user} passfile=${quoteConninfoValue(passfile)} connect_timeout=10${formatTlsConninfo(spec, layout)}`;
-  const { discard, take } = firstCloneArgvs({ bindir, conninfo, data, copy: building });
+  const take = (theirWal: string | null) =>
+    buildGoalCall(firstCloneCall, { bindir, conninfo, data, copy: building, theirWal }, serviceUser);
   return [
     {
       on: name,
       summary: 'remove the tablespaces of an unfinished copy',
-      run: asServiceUserArgv(...discard),
+      ...buildGoalCall(discardFirstCloneCall, { data, copy: building }, serviceUser),
     },
     prepareDirectoryCommand(context, name),
     {
       on: name,
       summary: 'take a base backup over the network, and verify it',
-      // The replication role may not choose the language of messages, as `runSqlArgv` would.
-      run: ['env', '-C', '/', `PGOPTIONS=${addFixedSettings({}).options}`, 'runuser', '-u', serviceUser, '--', ...take],
-      inputFrom: { on: from.name, run: asServiceUserArgv('sh', '-euc', printWalLinkScript, 'wal-link', data) },
+      ...take(null),
+      inputFrom: {
+        on: from.name,
+        ...buildGoalCall(walLinkCall, { data }, serviceUser),
+        toInput: (result) => take(parseCallAnswer(walLinkCall, result)).input,
+      },
       showsProgress: true,
     },
     renameDirectoryCommand(context, name),

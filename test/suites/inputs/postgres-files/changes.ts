@@ -6,7 +6,8 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { appendFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { buildRegionContext, type RegionContext } from '../../../../bootstrap/context.ts';
-import { includeCfhaConfArgv } from '../../../../bootstrap/files/data-directory.ts';
+import { buildSettingsEdit } from '../../../../bootstrap/files/data-directory.ts';
+import { includeSettingsCall } from '../../../../node/data/settings-files.ts';
 import { buildAccessWrittenGoal } from '../../../../bootstrap/plan/goals/access.ts';
 import { buildSettingsWrittenGoal } from '../../../../bootstrap/plan/goals/server.ts';
 import {
@@ -97,7 +98,8 @@ async function keepOtherBytes(server: Server): Promise<void> {
 
   const [config, settings] = [`${layout.data}/postgresql.conf`, "search_path = 'büro'\r\n#include 'cfha.conf'"];
   writeFileSync(config, settings, 'latin1');
-  await must(includeCfhaConfArgv(layout.data));
+  const include = buildSettingsEdit(includeSettingsCall, { data: layout.data });
+  await must(include.run, include.input);
   assert.equal(readFileSync(config, 'latin1'), `${settings}\ninclude_if_exists 'cfha.conf'\n`);
 }
 

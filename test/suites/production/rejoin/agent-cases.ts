@@ -3,7 +3,9 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { firstCloneArgvs } from '../../../../lib/postgres/data/clone-script.ts';
+import { callWith } from '../../../../lib/host/node-calls/call.ts';
+import { localExec } from '../../../../lib/host/processes/local.ts';
+import { discardFirstCloneCall, firstCloneCall, walLinkCall } from '../../../../node/data/first-clone.ts';
 import {
   addServer,
   asPostgres,
@@ -28,7 +30,6 @@ import {
 import { expectOnlyChanges } from '../../../harness/production/guard.ts';
 import { mountVolume, type ProductionCase, type Stage } from '../../../harness/production/stage.ts';
 import { startStandbyNode, type Standby } from '../../../harness/production/standby.ts';
-import { must } from '../../../harness/testbed/processes.ts';
 import { expect } from '../../../harness/waiting.ts';
 import { expectStart, placeAgent, type Method, type Pair } from './pair.ts';
 
@@ -135,17 +136,17 @@ async function cloneBareNode(stage: Stage): Promise<void> {
   makeFolder(wal);
   const node = addServer(stage);
   const copy = `${node.data}.cfha-new`;
-  const { discard, take } = firstCloneArgvs({
-    bindir: stage.rig.programs,
-    conninfo: `host=${primary.folder} user=cloner`,
-    data: node.data,
-    copy,
-  });
+  const [paths, as] = [
+    { data: node.data, copy },
+    { user: 'postgres', seconds: Infinity },
+  ];
+  const source = { bindir: stage.rig.programs, conninfo: `host=${primary.folder} user=cloner` };
   const run = async (): Promise<void> => {
-    asPostgres(...discard);
+    await callWith(localExec, discardFirstCloneCall, paths, as);
     rmSync(copy, { recursive: true, force: true });
     asPostgres('mkdir', '-m', '700', copy);
-    await must('env', ['-C', '/', 'runuser', '-u', 'postgres', '--', ...take], { input: `${wal}\n` });
+    const theirWal = await callWith(localExec, walLinkCall, { data: former.data }, as);
+    await callWith(localExec, firstCloneCall, { ...paths, ...source, theirWal }, as);
   };
   await expectOnlyChanges(stage, [node.folder, former.volumes], () => run().then(run));
   renameSync(copy, node.data);

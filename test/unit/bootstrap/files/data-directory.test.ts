@@ -11,20 +11,24 @@ import {
   rmSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import {
-  includeCfhaConfArgv,
-  buildUnchangedCheck,
-  renameCompleteDirectoryArgv,
-  prepareDirectoryArgv,
-  adaptImportedDataArgv,
-} from '../../../../bootstrap/files/data-directory.ts';
+import { buildSettingsEdit } from '../../../../bootstrap/files/data-directory.ts';
 import { unpackTarArgv } from '../../../../bootstrap/files/source/tar.ts';
-import type { Argv } from '../../../../lib/host/processes/exec.ts';
+import { OperationalError, type Argv } from '../../../../lib/host/processes/exec.ts';
 import { localExec } from '../../../../lib/host/processes/local.ts';
+import { hashText } from '../../../../lib/host/files/transfer.ts';
+import { asServiceUser } from '../../../../lib/host/files/as-owner.ts';
+import { describeSystemError } from '../../../../lib/host/system-error.ts';
+import { buildCallCommand, buildGoalCall, type NodeCall } from '../../../../lib/host/node-calls/call.ts';
+import { nameDirectoryCall, prepareDirectoryCall } from '../../../../node/data/new-directory.ts';
+import {
+  adaptDataCall,
+  checkUnchangedCall,
+  commentOutCall,
+  includeSettingsCall,
+} from '../../../../node/data/settings-files.ts';
 import { isRoot } from '../../service-user.ts';
 import { asRoot } from '../../skipping.ts';
 import { mountCall, ownMountPointCall } from '../../../../bootstrap/storage/mount-point.ts';
-import { buildCallCommand } from '../../../../lib/host/node-calls/call.ts';
 
 const user = 'nobody';
 const uid = 65534;
@@ -37,6 +41,19 @@ const run = (argv: Argv) => localExec({ argv, timeoutMs: 100_000 });
 const shell = (program: string, ...words: string[]) => run(['sh', '-euc', program, 'test', ...words]);
 const asNobody = (program: string, ...words: string[]) =>
   run(['runuser', '-u', user, '--', 'sh', '-euc', program, 'test', ...words]);
+const call = ({ run: argv, input }: { run: Argv; input: string }) => localExec({ argv, input, timeoutMs: 100_000 });
+const adapt = (there: string) => buildSettingsEdit(adaptDataCall, { data: there, version: 0 }, user);
+const include = (there: string) => buildSettingsEdit(includeSettingsCall, { data: there }, user);
+const keepFile = (file: string, text?: string) =>
+  call(
+    buildSettingsEdit(
+      checkUnchangedCall,
+      { file, known: text === undefined ? null : hashText(text), copies: true },
+      user,
+    ),
+  );
+const prepareDirectory = (building: string) =>
+  call(buildGoalCall(prepareDirectoryCall, { building, bindir: bin, user }));
 
 beforeEach(async () => {
   folder = mkdtempSync(isRoot ? '/run/data-scripts-' : '/tmp/data-scripts-');
@@ -85,17 +102,29 @@ const names = [
   'cfha.conf',
 ];
 
+/** Makes an edit with the rights that its command asks for, but in this process: hundreds of processes take minutes. */
+function tryEdit<Request>(edit: NodeCall<Request, null>, request: Request): void {
+  expect(buildSettingsEdit(edit, request, user).run.slice(-2)).toEqual([edit.name, user]);
+  try {
+    void asServiceUser({ name: user, uid, gid: uid, home }, () =>
+      edit.run(request, { exec: localExec, say: () => undefined }),
+    );
+  } catch (error) {
+    if (!(error instanceof OperationalError) && describeSystemError(error) === undefined) throw error;
+  }
+}
+
 describe('what is done to a data directory', () => {
   asRoot.it.each(Object.keys(kinds))('changes nothing of root’s, with %s at each name', async (kind) => {
-    const each = names.map(async (name) => {
+    for (const name of names) {
       const there = join(home, name);
       await asNobody('mkdir "$1"; cd "$1"; echo a >postgresql.conf; echo b >pg_hba.conf; rm -f "$2"', there, name);
       await kinds[kind]?.(join(there, name));
-      for (const argv of [adaptImportedDataArgv(there, 0, user), includeCfhaConfArgv(there, user)]) await run(argv);
-      for (const known of ['b\n', undefined])
-        await localExec(buildUnchangedCheck(join(there, 'pg_hba.conf'), { known, copies: true }, user));
-    });
-    await Promise.all(each);
+      const file = join(there, 'pg_hba.conf');
+      tryEdit(adaptDataCall, { data: there, version: 0 });
+      tryEdit(includeSettingsCall, { data: there });
+      for (const known of [hashText('b\n'), null]) tryEdit(checkUnchangedCall, { file, known, copies: true });
+    }
     expect(victim()).toEqual(untouched);
   });
 
@@ -104,12 +133,8 @@ describe('what is done to a data directory', () => {
       'cd "$1"; echo "a = 1" >postgresql.conf; echo b >pg_hba.conf; echo 1 >postmaster.pid; echo l >log',
       data,
     );
-    for (const argv of [
-      adaptImportedDataArgv(data, 0, user),
-      includeCfhaConfArgv(data, user),
-      includeCfhaConfArgv(data, user),
-    ])
-      expect(await run(argv)).toMatchObject({ code: 0, stderr: '' });
+    for (const edit of [adapt(data), include(data), include(data)])
+      expect(await call(edit)).toMatchObject({ code: 0, stderr: '' });
     expect(readFileSync(join(data, 'postgresql.conf'), 'utf8')).toBe("a = 1\n\ninclude_if_exists 'cfha.conf'\n");
     expect(readdirSync(data)).toEqual([
       'log.before-cfha',
@@ -128,13 +153,13 @@ describe('what is done to a data directory', () => {
       data,
       "a = 1\\ninclude '/tmp/recovery.conf' # added by pgsql RA\\n",
     );
-    expect(await run(adaptImportedDataArgv(data, 0, user))).toMatchObject({ code: 0, stderr: '' });
+    expect(await call(adapt(data))).toMatchObject({ code: 0, stderr: '' });
     expect(readFileSync(join(data, 'postgresql.conf'), 'utf8')).toBe('a = 1\n');
   });
 
   asRoot.it('before a file is replaced: its content is copied, a changed file is refused', async () => {
     const path = join(data, 'pg_hba.conf');
-    const keep = (known?: string) => localExec(buildUnchangedCheck(path, { known, copies: true }, user));
+    const keep = (known?: string) => keepFile(path, known);
     for (const text of ['a', 'b']) {
       await asNobody('printf "$2" >"$1"', path, text);
       expect(await keep(text)).toMatchObject({ code: 0, stderr: '' });
@@ -151,17 +176,28 @@ describe('what is done to a data directory', () => {
     expect([existsSync(path), readFileSync(`${path}.before-cfha`, 'utf8')]).toEqual([false, 'b']);
   });
 
+  asRoot.it('comments out a line that still has the setting, and keeps a copy', async () => {
+    const file = join(data, 'postgresql.auto.conf');
+    await asNobody('printf "$2" >"$1"', file, ' Port=1\\nport = 2\\nssl = on');
+    const lines = [1, 3].map((line) => ({ line, name: 'port' }));
+    expect(await call(buildSettingsEdit(commentOutCall, { file, lines }, user))).toMatchObject({ code: 0, stderr: '' });
+    expect([file, `${file}.before-cfha`].map((name) => readFileSync(name, 'utf8'))).toEqual([
+      '# removed by cfha:  Port=1\nport = 2\nssl = on\n',
+      ' Port=1\nport = 2\nssl = on',
+    ]);
+  });
+
   asRoot.it('with a pipe for settings it is refused and does not wait', async () => {
     await asNobody('mkfifo "$1/postgresql.conf"', data);
-    for (const argv of [adaptImportedDataArgv(data, 0, user), includeCfhaConfArgv(data, user)])
-      expect(await run(argv)).toMatchObject({ code: 1, stderr: `${data}/postgresql.conf is not a regular file\n` });
+    for (const edit of [adapt(data), include(data)])
+      expect(await call(edit)).toMatchObject({ code: 1, stderr: `${data}/postgresql.conf is not a regular file\n` });
   });
 
   asRoot.it('with settings of more than 16 MB it is refused, and the settings are unchanged', async () => {
     const path = join(data, 'postgresql.conf');
     await asNobody('echo "include \'x\' # added by pgsql RA" >"$1"; truncate -s 16777217 "$1"', path);
-    for (const argv of [adaptImportedDataArgv(data, 0, user), includeCfhaConfArgv(data, user)])
-      expect(await run(argv)).toMatchObject({
+    for (const edit of [adapt(data), include(data)])
+      expect(await call(edit)).toMatchObject({
         code: 1,
         stderr: `${path} is larger than 16 MB, so cfha does not edit it. Repair that file\n`,
       });
@@ -178,7 +214,7 @@ describe('an unfinished directory', () => {
       building(),
       join(folder, 'victim'),
     );
-    expect(await run(prepareDirectoryArgv(building(), bin, user))).toMatchObject({ code: 0, stderr: '' });
+    expect(await prepareDirectory(building())).toMatchObject({ code: 0, stderr: '' });
     expect([readdirSync(building()), lstatSync(building()).uid, lstatSync(building()).mode & 0o777]).toEqual([
       [],
       uid,
@@ -189,36 +225,38 @@ describe('an unfinished directory', () => {
 
   asRoot.it('that is a link is replaced by a directory', async () => {
     await asNobody('ln -s "$2" "$1"', building(), join(folder, 'victim'));
-    expect(await run(prepareDirectoryArgv(building(), bin, user))).toMatchObject({ code: 0 });
+    expect(await prepareDirectory(building())).toMatchObject({ code: 0 });
     expect([lstatSync(building()).isDirectory(), victim()]).toEqual([true, untouched]);
   });
 
   asRoot.it('is made and named on a volume of root’s, with missing directories above it', async () => {
     const deep = join(folder, 'volume/pg/main');
-    expect(await run(prepareDirectoryArgv(`${deep}.cfha-new`, bin, user))).toMatchObject({ code: 0, stderr: '' });
+    expect(await prepareDirectory(`${deep}.cfha-new`)).toMatchObject({ code: 0, stderr: '' });
     expect(lstatSync(join(folder, 'volume')).uid).toBe(0);
     expect([lstatSync(join(folder, 'volume/pg')).uid, lstatSync(`${deep}.cfha-new`).uid]).toEqual([uid, uid]);
-    expect(await run(renameCompleteDirectoryArgv(`${deep}.cfha-new`, deep, user))).toMatchObject({
+    expect(
+      await call(buildGoalCall(nameDirectoryCall, { building: `${deep}.cfha-new`, data: deep, user })),
+    ).toMatchObject({
       code: 0,
       stderr: '',
     });
     expect(lstatSync(deep).uid).toBe(uid);
     mkdirSync(join(folder, 'plain'));
     const plain = join(folder, 'plain/main');
-    expect(await run(prepareDirectoryArgv(`${plain}.cfha-new`, bin, user))).toMatchObject({ code: 0, stderr: '' });
+    expect(await prepareDirectory(`${plain}.cfha-new`)).toMatchObject({ code: 0, stderr: '' });
     expect([lstatSync(`${plain}.cfha-new`).uid, lstatSync(join(folder, 'plain')).uid]).toEqual([uid, 0]);
   });
 
   asRoot.it('whose way leads into root’s directory is not made there', async () => {
     await asNobody('ln -s "$2" "$1/way"', home, join(folder, 'victim'));
-    const { code, stderr } = await run(prepareDirectoryArgv(join(home, 'way/main.cfha-new'), bin, user));
+    const { code, stderr } = await prepareDirectory(join(home, 'way/main.cfha-new'));
     expect([code === 0, victim()]).toEqual([false, untouched]);
-    expect(stderr).toMatch(/cannot create|Permission denied/);
+    expect(stderr).toMatch(/cannot create|permission denied/);
   });
 
   asRoot.it('with what its owner cannot remove is left, and that is said', async () => {
     await shell('mkdir -p "$1/theirs"; echo 1 >"$1/theirs/file"; chown "$2" "$1"', building(), user);
-    const { code, stderr } = await run(prepareDirectoryArgv(building(), bin, user));
+    const { code, stderr } = await prepareDirectory(building());
     expect([code, stderr]).toEqual([
       1,
       expect.stringContaining(`${building()} contains files that ${user} cannot remove`),

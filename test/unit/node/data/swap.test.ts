@@ -1,24 +1,10 @@
-import { afterAll, describe, expect, it, jest } from '@jest/globals';
+import { afterAll, describe, expect, it } from '@jest/globals';
 import fs, { existsSync, mkdtempSync, readdirSync, readlinkSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { makeData, readData, write } from '../../lib/postgres/data/pretend-data.ts';
+import { runInterrupted } from './interruption.ts';
 
-const killed = new Error('killed');
-let changesLeft = Infinity;
-const changes = ['renameSync', 'symlinkSync', 'unlinkSync', 'rmdirSync', 'mkdirSync', 'copyFileSync'] as const;
-const counted = changes.map((name) => [
-  name,
-  (...args: unknown[]) => {
-    if (changesLeft-- <= 0) throw killed;
-    return Reflect.apply(fs[name], fs, args) as unknown;
-  },
-]);
-jest.unstable_mockModule('node:fs', () => ({
-  ...fs,
-  ...(Object.fromEntries(counted) as object),
-  fsyncSync: jest.fn(),
-}));
 const { classifyMissingData } = await import('../../../../lib/postgres/data/data-directory.ts');
 const { swapSteps } = await import('../../../../node/data/swap.ts');
 
@@ -36,23 +22,15 @@ function makeNode({ staged = true } = {}): Node {
   return node;
 }
 
-/** Runs a step, which ends like a killed one after `most` changes of files. Returns false if it was ended so. */
-function run(name: keyof typeof swapSteps, { data }: Node, most = Infinity): boolean {
-  changesLeft = most;
-  try {
-    swapSteps[name]({ from: data, to: data, stamp: 'S' }, () => undefined);
-    return true;
-  } catch (error) {
-    if (error !== killed) throw error;
-    return false;
-  }
+function run(name: keyof typeof swapSteps, { data }: Node): void {
+  swapSteps[name]({ from: data, to: data, stamp: 'S' }, () => undefined);
 }
 
 /** Interrupts a step before each of its changes in turn. */
-function forEachInterruption(name: keyof typeof swapSteps, make: () => Node, check: (node: Node) => void): void {
+async function forEachInterruption(name: keyof typeof swapSteps, make: () => Node, check: (node: Node) => void) {
   for (let most = 0, ended = false; !ended; most++) {
     const node = make();
-    ended = run(name, node, most);
+    ended = await runInterrupted(most, () => run(name, node));
     expect(ended && most < 10).toBe(false);
     check(node);
   }
@@ -71,23 +49,23 @@ function expectAttached({ data, ssd, wal }: Node, name: string): void {
 }
 
 describe('a swap with a tablespace and linked WAL', () => {
-  it('is completed after any interruption, and no server finds mixed data meanwhile', () => {
-    forEachInterruption('replace', makeNode, (node) => {
+  it('is completed after any interruption, and no server finds mixed data meanwhile', async () => {
+    await forEachInterruption('replace', makeNode, (node) => {
       if (existsSync(node.data)) expectAttached(node, existsSync(`${node.data}.cfha-former`) ? 'new' : 'former');
       run('replace', node);
       expectAttached(node, 'new');
       expect(readData(`${node.data}.cfha-former`)).toEqual(['former', 'former', 'former']);
     });
   });
-  it('is taken back after any interruption', () => {
-    forEachInterruption('replace', makeNode, (node) => {
+  it('is taken back after any interruption', async () => {
+    await forEachInterruption('replace', makeNode, (node) => {
       run('returnFormer', node);
       run('removeNext', node);
       expectAttached(node, 'former');
     });
   });
-  it('keeps both data if the way back is interrupted', () => {
-    forEachInterruption('returnFormer', makeSwapped, (node) => {
+  it('keeps both data if the way back is interrupted', async () => {
+    await forEachInterruption('returnFormer', makeSwapped, (node) => {
       run('returnFormer', node);
       expectAttached(node, 'former');
       expect(readData(`${node.data}.cfha-abandoned-S`)).toEqual(['new', 'new', 'new']);
@@ -111,8 +89,8 @@ describe('a swap with a tablespace and linked WAL', () => {
     expect(readData(`${node.data}.cfha-abandoned-S`)).toEqual(['new', 'new', 'new']);
     expect(readData(`${node.data}.cfha-former.cfha-abandoned-S`)).toEqual(['former', 'former', 'former']);
   });
-  it('leaves a directory without data after any interruption', () => {
-    forEachInterruption('empty', makeSwapped, (node) => {
+  it('leaves a directory without data after any interruption', async () => {
+    await forEachInterruption('empty', makeSwapped, (node) => {
       run('empty', node);
       expect(classifyMissingData(node.data)).toBe('empty');
       expect(readData(`${node.data}.cfha-abandoned-S`)).toEqual(['new', 'new', 'new']);

@@ -4,25 +4,26 @@
 //   2. PGDATA.cfpgsql-new: the complete and verified copy. The copy gets this name only after the verification.
 //   3. PGDATA becomes PGDATA.cfpgsql-old, and PGDATA.cfpgsql-new becomes PGDATA.
 //   4. PGDATA.cfpgsql-old is removed when the server streams from the primary with the new data.
-// Tablespaces and linked WAL change places between the two renames of step 3 (clone-script.ts).
+// Tablespaces and linked WAL change places between the two renames of step 3 (clone.ts).
 // An interruption after any step loses nothing: the directory names show which step is next. docs/decisions/0010.
 import { dirname } from 'node:path';
-import { asPathOwner, asServiceUser } from '../../host/files/as-owner.ts';
-import { removeDirectoryTree } from '../../host/files/directories.ts';
-import { exists, makeDirectory, renameFile } from '../../host/files/disk.ts';
-import { execAs } from '../../host/identity.ts';
-import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
-import { expectSuccess, extractErrors } from '../client/libpq/stderr.ts';
-import { setSelinuxType } from '../selinux.ts';
+import { asPathOwner, asServiceUser } from '../../lib/host/files/as-owner.ts';
+import { removeDirectoryTree } from '../../lib/host/files/directories.ts';
+import { exists, makeDirectory, renameFile } from '../../lib/host/files/disk.ts';
+import { execAs } from '../../lib/host/identity.ts';
+import { referToCall } from '../../lib/host/node-calls/call.ts';
+import { OperationalError, type Argv, type Exec, type Result } from '../../lib/host/processes/exec.ts';
+import { expectSuccess } from '../../lib/postgres/client/libpq/stderr.ts';
+import { setSelinuxType } from '../../lib/postgres/selinux.ts';
 import {
+  addTablespaceMappings,
   baseBackupArgv,
   supportsManifests,
   verifyBackupArgv,
   serverVersionArgv,
   type SourceSize,
-} from './base-backup.ts';
-import { cloneScripts, volumeScriptArgv } from './clone-script.ts';
-import { runControlData, type ServerPrograms } from './controldata.ts';
+} from '../../lib/postgres/data/base-backup.ts';
+import { runControlData, type ServerPrograms } from '../../lib/postgres/data/controldata.ts';
 import {
   hasVolumes,
   inspectDataDirectoryParent,
@@ -30,32 +31,66 @@ import {
   withDataPathRights,
   swapDataDirectory,
   type DataPaths,
-} from './data-directory.ts';
+} from '../../lib/postgres/data/data-directory.ts';
+import type { cloneRoomCall, cloneStepCall, cloneSteps, stageCopyCall } from './clone.ts';
 
 export type DataReplacement = ServerPrograms & {
   readonly paths: DataPaths;
-  /** Runs a shell program as the service user. By default without a time limit. */
-  readonly runScript?: (argv: Argv) => Promise<Result>;
+  /** Runs the node calls of clone.ts. By default `exec`, without a time limit. */
+  readonly execCall?: Exec;
 };
 
-function runScript({ user, exec, runScript: own }: DataReplacement, argv: Argv): Promise<Result> {
-  return own === undefined ? execAs(user, exec)({ argv, cwd: '/' }) : own(argv);
+const callRoom = referToCall<typeof cloneRoomCall>('clone-room');
+const callStage = referToCall<typeof stageCopyCall>('stage-copy');
+const callStep = referToCall<typeof cloneStepCall>('clone-step');
+
+const noSource: SourceSize = { bytes: 0, tablespaces: [] };
+
+type Copy = { readonly copy: string; readonly source?: SourceSize };
+
+/** Runs one of `cloneSteps`, and returns its notes. Throws `OperationalError`. */
+async function changeVolumes(
+  { exec, execCall = exec, paths: { data }, user }: DataReplacement,
+  step: keyof typeof cloneSteps,
+  { copy, source = noSource }: Copy,
+): Promise<string> {
+  const what = step.endsWith('Rewind') ? 'moving the tablespaces' : 'the tablespaces and the WAL';
+  return (await callStep(execCall, { step, data, copy, source }, { user: user.name, what })).join('\n');
 }
 
-type ScriptCall = { readonly copy: string; readonly source?: SourceSize };
+function checkRoom(
+  { exec, execCall = exec, paths: { data, unfinished: copy }, user }: DataReplacement,
+  way: 'copy' | 'rewind',
+  source: SourceSize,
+): ReturnType<typeof callRoom> {
+  return callRoom(execCall, { way, data, copy, source }, { user: user.name, what: 'the check of the free space' });
+}
 
-/** Runs one of `cloneScripts`, and returns the notes that it has printed. Throws `OperationalError`. */
-async function changeVolumes(
+/** Returns why this node cannot hold the primary's tablespaces, or what the primary has gained; undefined if it can. */
+export async function findRewindObstacle(
   replacement: DataReplacement,
-  name: keyof typeof cloneScripts,
-  call: ScriptCall,
+  source: SourceSize,
+): Promise<string | undefined> {
+  return (await checkRoom(replacement, 'rewind', source)).obstacle;
+}
+
+/** Moves the tablespaces into a side directory before pg_rewind, and back after it. Returns a note, which may be empty. */
+export async function moveTablespacesForRewind(
+  replacement: DataReplacement,
+  step: 'beforeRewind' | 'afterRewind',
+  source: SourceSize,
 ): Promise<string> {
-  const result = await runScript(
-    replacement,
-    volumeScriptArgv(cloneScripts[name], { data: replacement.paths.data, ...call }),
-  );
-  expectSuccess('the tablespaces and the WAL', result);
-  return result.stderr.trim();
+  const isNeeded = source.tablespaces.length > 0 || hasVolumes(replacement.paths.data, replacement.user);
+  return isNeeded ? changeVolumes(replacement, step, { copy: '', source }) : '';
+}
+
+/** Returns the options of pg_basebackup that copy each tablespace into an empty side directory. */
+async function stageTablespaces(
+  { exec, execCall = exec, paths: { data, unfinished: copy }, user }: DataReplacement,
+  source: SourceSize,
+): Promise<readonly string[]> {
+  if (source.tablespaces.length === 0) return [];
+  return callStage(execCall, { data, copy, source }, { user: user.name, what: 'the tablespaces and the WAL' });
 }
 
 /**
@@ -66,21 +101,18 @@ export async function inspectRoomForCopy(
   replacement: DataReplacement,
   source: SourceSize,
 ): Promise<ReturnType<typeof inspectDataDirectoryParent>> {
-  const { configured, data, unfinished } = replacement.paths;
+  const { configured } = replacement.paths;
   const found = asPathOwner(`${configured}/PG_VERSION`, replacement.user, () => inspectDataDirectoryParent(configured));
   if (found.obstacle !== undefined) return found;
-  const result = await runScript(replacement, volumeScriptArgv(cloneScripts.check, { data, copy: unfinished, source }));
-  if (result.failure !== undefined) expectSuccess('the check of the free space', result);
-  return result.code === 0
-    ? { freeBytes: found.freeBytes + Number(result.stdout) * 1024, obstacle: undefined }
-    : { ...found, obstacle: extractErrors(result.stderr) };
+  const { obstacle, copiedBytes } = await checkRoom(replacement, 'copy', source);
+  return { freeBytes: found.freeBytes + copiedBytes, obstacle };
 }
 
 /**
  * Removes a directory beside the data with its tablespaces. `source` names tablespaces to which the directory may have
  * no link yet.
  */
-async function removeWithTablespaces(replacement: DataReplacement, call: ScriptCall): Promise<void> {
+async function removeWithTablespaces(replacement: DataReplacement, call: Copy): Promise<void> {
   const { paths, user } = replacement;
   if ((call.source?.tablespaces.length ?? 0) > 0 || hasVolumes(call.copy, user))
     await changeVolumes(replacement, 'discard', call);
@@ -117,21 +149,19 @@ type BackupRunner = {
  */
 export async function takeVerifiedBackup(
   replacement: DataReplacement,
-  { run, leftMs, source = { bytes: 0, tablespaces: [] } }: BackupRunner,
+  { run, leftMs, source = noSource }: BackupRunner,
 ): Promise<FailedProgram | undefined> {
   const canVerify = await checkVerifyBackupSupport(replacement);
-  const { data, unfinished: copy } = replacement.paths;
+  const { unfinished: copy } = replacement.paths;
   await removeEarlierCopy(replacement);
   await removeWithTablespaces(replacement, { copy });
   createUnfinishedCopy(replacement);
-  const mapping =
-    source.tablespaces.length === 0 ? undefined : volumeScriptArgv(cloneScripts.take, { data, copy, source });
   const argv = baseBackupArgv(replacement.pgctl, 'replication', copy);
   const asOwner = execAs(replacement.user, replacement.exec);
   try {
     // New files inherit the SELinux type of their directory.
     await setSelinuxType(copy, 'data', asOwner);
-    const copied = await run(mapping === undefined ? argv : [...mapping, ...argv]);
+    const copied = await run(addTablespaceMappings(argv, await stageTablespaces(replacement, source)));
     await setSelinuxType(`${copy}/log`, 'log', asOwner);
     const failed =
       copied.code !== 0

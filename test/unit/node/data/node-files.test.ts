@@ -1,5 +1,4 @@
-// What a node has of its own in a data directory, kept by the real find and tar.
-import { spawnSync } from 'node:child_process';
+// What a node has of its own in a data directory, kept by the real tar.
 import {
   chmodSync,
   lstatSync,
@@ -15,8 +14,8 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from '@jest/globals';
-import type { Argv } from '../../../../../lib/host/processes/exec.ts';
-import { restoreNodeFilesArgv, saveNodeFilesArgv } from '../../../../../lib/postgres/data/node-files.ts';
+import { localExec } from '../../../../lib/host/processes/local.ts';
+import { restoreNodeFiles, saveNodeFiles } from '../../../../node/data/node-files.ts';
 
 let place: string;
 beforeEach(() => void (place = mkdtempSync(join(tmpdir(), 'own-files-'))));
@@ -41,10 +40,6 @@ function dataOf(name: string, files: Readonly<Record<string, string>>): string {
   return join(place, name);
 }
 
-function run([file, ...args]: Argv): void {
-  expect(spawnSync(file, args, { encoding: 'utf8' })).toMatchObject({ status: 0, stderr: '' });
-}
-
 const theirs = {
   'postgresql.conf': 'theirs',
   'pg_hba.conf': 'theirs',
@@ -52,7 +47,7 @@ const theirs = {
   'conf.d/theirs.conf': 'theirs',
 };
 
-it('replaces the files of the primary, and no data', () => {
+it('replaces the files of the primary, and no data', async () => {
   const own = dataOf('own', {
     'postgresql.conf': 'own',
     'pg_hba.conf': 'own',
@@ -65,9 +60,10 @@ it('replaces the files of the primary, and no data', () => {
   symlinkSync(join(place, 'elsewhere'), join(copy, 'server.crt'));
   writeFileSync(join(place, 'elsewhere'), 'untouched');
   const archive = join(place, 'own.tar');
-  run(saveNodeFilesArgv(own, archive));
+  await saveNodeFiles(own, archive, localExec);
+  expect(lstatSync(archive).mode & 0o777).toBe(0o600);
   for (const times of [1, 2]) {
-    run(restoreNodeFilesArgv(copy, archive));
+    await restoreNodeFiles(copy, archive, localExec);
     const read = (file: string) => readFileSync(join(copy, file), 'utf8');
     expect([times, ...['postgresql.conf', 'pg_hba.conf', 'server.key', 'conf.d/b c\n.conf'].map(read)]).toEqual([
       times,
@@ -87,8 +83,8 @@ it('replaces the files of the primary, and no data', () => {
   expect(readdirSync(place).toSorted()).toEqual(['copy', 'elsewhere', 'own', 'own.tar']);
 });
 
-it('skips files that are too large for a configuration', () => {
+it('skips files that are too large for a configuration', async () => {
   const own = dataOf('own', { 'postgresql.conf': 'own', 'core.large': 'x'.repeat(2 << 20), dump: 'x'.repeat(2 << 20) });
-  run(saveNodeFilesArgv(own, join(place, 'own.tar')));
+  await saveNodeFiles(own, join(place, 'own.tar'), localExec);
   expect(lstatSync(join(place, 'own.tar')).size).toBeLessThan(100_000);
 });

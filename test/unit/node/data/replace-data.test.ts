@@ -4,16 +4,16 @@ import { existsSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, rmSync, wri
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from '@jest/globals';
-import type { Argv, Exec, Result } from '../../../../../lib/host/processes/exec.ts';
-import { buildDataPaths } from '../../../../../lib/postgres/data/data-directory.ts';
+import type { Argv, Exec, Result } from '../../../../lib/host/processes/exec.ts';
+import { buildDataPaths } from '../../../../lib/postgres/data/data-directory.ts';
 import {
   takeVerifiedBackup,
   createUnfinishedCopy,
   markCopyComplete,
   replaceData,
-} from '../../../../../lib/postgres/data/replace-data.ts';
-import { makeRootPlace, makeServicePlace, serviceUser } from '../../../service-user.ts';
-import { asRoot } from '../../../skipping.ts';
+} from '../../../../node/data/replace-data.ts';
+import { makeRootPlace, makeServicePlace, serviceUser } from '../../service-user.ts';
+import { asRoot } from '../../skipping.ts';
 
 const user = { name: 'root', uid: process.geteuid?.() ?? 0, gid: process.getegid?.() ?? 0, home: '/' };
 const success: Result = { code: 0, stdout: '', stderr: '' };
