@@ -6,12 +6,6 @@ import { configValuesFunction } from '../../lib/postgres/settings/config-scripts
 /** The user of the operating system that owns the data directory and runs PostgreSQL. */
 export const serviceUser = 'postgres';
 
-/**
- * A filter that prints the region's name from the first line of cfha.conf, also if an editor has added a byte order
- * mark or blanks.
- */
-export const regionNameFilter = String.raw`sed -n '1s/^[^#]*# cfha region \([^[:space:]]*\).*/\1/p'`;
-
 /** `cfha remove` disables a line of PostgreSQL's files with this prefix, also the first line of cfha.conf. */
 export const removedLinePrefix = '# cfha remove: ';
 
