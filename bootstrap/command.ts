@@ -96,7 +96,7 @@ export async function bootstrapCommand(
     removed: remove,
     changeNodes,
     acceptedCodes: accept,
-    executable: path === undefined ? undefined : await fingerprintFile(path),
+    executable: path === undefined ? undefined : fingerprintFile(path),
     arch: terminal.arch,
     isConfirmed: confirmation !== undefined,
     mayUndo: allowUndo === true,

@@ -47,8 +47,11 @@ export type BootstrapRequest = {
     ((run: BootstrapRunContext, surveyed: readonly Message[]) => Promise<NodeChangeOutcome>) | undefined;
   /** Codes of the preflight warnings that the administrator accepts. */
   readonly acceptedCodes: readonly string[];
-  /** The cfha executable to install on the nodes; undefined if cfha runs from source and dist/cfha is not built. */
-  readonly executable: CfhaExecutable | undefined;
+  /**
+   * The cfha executable to install on the nodes, whose hash is computed while they are surveyed; undefined if cfha runs
+   * from source and dist/cfha is not built.
+   */
+  readonly executable: Promise<CfhaExecutable> | undefined;
   /** The processor architecture for which this cfha is built, such as `x64`. */
   readonly arch: string;
   /** Whether the administrator confirms what the run has shown (`cfha apply`). */

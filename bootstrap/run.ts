@@ -5,12 +5,7 @@ import { openRunLog } from './apply/run-log.ts';
 import { runPreflightAndGoals, type RunSteps } from './goal-run.ts';
 import type { BootstrapRequest, BootstrapRunContext } from './request.ts';
 import { selectUsableHosts, buildContextFromSurveys, listNodesWithReplacedLast } from './preflight/usable-hosts.ts';
-import {
-  measureCapacities,
-  measureSchedulingDelays,
-  testSettings,
-  measureClockOffsets,
-} from './look/preflight-scripts.ts';
+import { measureSchedulingDelays, testSizing, measureClockOffsets } from './look/preflight-scripts.ts';
 import { reportOutcome, findUnreachedGoals } from './apply/run-result.ts';
 import type { ExitCode } from './exit-code.ts';
 import type { Facts } from './look/facts.ts';
@@ -113,7 +108,7 @@ async function surveyAndBootstrap(
       spec,
       passwords,
       certificates,
-      executable: request.executable,
+      executable: await request.executable,
       removeForeign: request.removeForeign,
       switchover: request.switchover,
       adoption: request.adoption,
@@ -212,14 +207,14 @@ export async function collectFindings(
   const names = Object.keys(facts.hosts);
   const none: Pick<PreflightInput, 'probes' | 'ports'> = { probes: {}, ports: {} };
   const offsets = await measureClockOffsets(hosts, names);
-  const settings = await testSettings(context, hosts, names);
+  const { capacities, settings } = await testSizing(context, hosts, names);
   const delays =
     mode !== 'check' && needsSchedulingTest(context.spec, facts) ? await measureSchedulingDelays(hosts, names) : {};
   const evidence = mode === 'check' ? none : await probe(facts);
   return [
     ...(await checkInstalledExecutables(context, hosts, facts)),
     ...listClockFindings(offsets),
-    ...listSizingFindings(context.spec, await measureCapacities(context.spec, hosts, names), facts),
+    ...listSizingFindings(context.spec, capacities, facts),
     ...listSchedulingFindings(context.spec, delays),
     ...listCertificateFindings(context, { certificates, at: new Date(timeOfDayMs()), locateKey }),
     ...listExpiryNotes(certificates, new Date(timeOfDayMs())),

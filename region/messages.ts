@@ -14,7 +14,7 @@
 //   package installation.
 // - The look (bootstrap/look/host/call.ts) reads the state that bootstrap changes: files, units, data,
 //   cluster. Runs after each change.
-// - The probe script (bootstrap/look/probe.ts) runs slow checks that only the preflight needs: virtual IP, disk space,
+// - The probe (bootstrap/look/probe.ts) runs slow checks that only the preflight needs: virtual IP, disk space,
 //   fence devices.
 // bootstrap/preflight/findings/ compares the facts with the region file and returns the messages.
 import { quoted } from '../lib/host/processes/shell.ts';

@@ -1,18 +1,17 @@
 // Compares the present cfha.conf with the next one, and asks a running server which of the changes need a restart.
-import type { Hosts } from '../../lib/host/hosts.ts';
+import { callNode, type Hosts } from '../../lib/host/hosts.ts';
 import { formatConninfo } from '../../lib/postgres/client/conninfo.ts';
 import { parseConfigText } from '../../lib/postgres/settings/config-text.ts';
 import { spellSetting } from '../../lib/postgres/settings/values.ts';
 import type { RegionContext } from '../context.ts';
 import { chosenSettingsHeading } from '../files/server-settings.ts';
-import { parseScriptOutput } from '../../lib/host/processes/script-output.ts';
+import { serviceUser } from '../files/data-directory.ts';
 import { getHostFacts, type Facts, type HostFacts } from '../look/facts.ts';
-import { asServiceUserArgv } from '../plan/goals/data/standby-data.ts';
 import { listAgentParameters } from '../../region/file/schema.ts';
 import { listSecrets } from '../secrets.ts';
 import type { FormerServer } from '../setting-changes/former-server.ts';
 import { predictNodeSettings } from '../setting-changes/prediction.ts';
-import { askServerArgv, parseServer } from '../setting-changes/server-reader.ts';
+import { parseServer, serverSettingsCall } from '../setting-changes/server-reader.ts';
 import type { Difference, ShownDifference } from '../../lib/changes/difference.ts';
 import type { PresentFile } from './present-files.ts';
 import { hideSetting } from '../../region/file/public-file.ts';
@@ -39,8 +38,10 @@ async function askServer(
     host: listAgentParameters(spec)['socketdir'] ?? '',
     port: String(spec.postgres.port),
   });
-  const argv = asServiceUserArgv(...askServerArgv(layout.bindir, connection));
-  return parseServer(parseScriptOutput(await hosts.run(primary, { argv, input: '\n', timeoutMs: 600_000 })));
+  const request = { bindir: layout.bindir, connection, password: '' };
+  return parseServer(
+    await callNode(hosts, { on: primary, user: serviceUser, seconds: 600 }, serverSettingsCall, request),
+  );
 }
 
 /** `file`: a cfha.conf that differs. */

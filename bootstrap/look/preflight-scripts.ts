@@ -1,38 +1,35 @@
 // Runs the read-only tests of the preflight on all nodes at the same time: installed software, fence devices, clocks,
 // sizes, settings and ports.
 import { randomBytes } from 'node:crypto';
+import { machine } from 'node:os';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
-import { findLastLine, findConnectionError, type Hosts } from '../../lib/host/hosts.ts';
+import { callNode, findLastLine, findConnectionError, type Hosts } from '../../lib/host/hosts.ts';
+import type { NodeCall } from '../../lib/host/node-calls/call.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { calculateClockOffset, type ClockOffset } from './clocks.ts';
-import { formatCapacityScript, parseCapacity, type Capacity } from '../survey/capacity.ts';
+import { buildCapacityRequest, type Capacity } from '../survey/capacity.ts';
 import { listSecondRingAddresses } from '../../region/inventory/virtual-ips.ts';
 import type { RegionContext } from '../context.ts';
 import { listFenceAgents } from '../../region/inventory/fence-devices.ts';
 import type { SurveyResult } from '../preflight/findings/hosts.ts';
-import {
-  runPythonArgv,
-  buildFirstRingTest,
-  formatPortTest,
-  parsePortResults,
-  buildSecondRingTest,
-  type PortResults,
-  type PortTestNetwork,
-} from './port-test.ts';
-import { formatProbeScript, parseProbeOutput, type HostProbe } from './probe.ts';
+import { portTestCall } from './port-exchange.ts';
+import { buildFirstRingTest, buildSecondRingTest, type PortResults } from './port-test.ts';
+import { buildProbeRequest, probeCall, type HostProbe } from './probe.ts';
 import type { SettingChecksByHost } from '../preflight/findings/settings/settings.ts';
-import { parseSchedulingDelay, schedulingDelayProgram } from './scheduling-delay.ts';
-import { parseSettingCheck, formatSettingTest } from './setting-test.ts';
-import { parseNodeSourceSupport, parseSourceFacts } from './source/source-facts.ts';
-import { formatSourceSupportScript, formatSourceScript } from './source/source-script.ts';
-import { parsePlaces, parseSourcePlacement } from './source/placement-facts.ts';
-import { findPlacedWay, formatPlacementScript, formatPlacesScript } from './source/placement-script.ts';
+import { schedulingDelayCall } from './scheduling-delay.ts';
+import { buildSettingTest } from './setting-test.ts';
+import { sizingTestCall } from './sizing-test.ts';
+import { buildSourceRequest, readSourceCall, sourceSupportCall } from './source/source-reader.ts';
+import { findPlacedWay } from './source/placement-facts.ts';
+import { sourcePlacementCall } from './source/placement-reader.ts';
+import { measurePlaces } from './source/places.ts';
+import { buildSourceTest } from '../files/source/source-problem.ts';
 import type { PlacementInspection } from '../preflight/findings/source/placement.ts';
 import { selectSettingsToTest } from '../preflight/findings/source/settings.ts';
 import { isSafeExtensionName, type SourceInspection } from '../preflight/findings/source/source.ts';
 import type { Node, RegionSpec } from '../../region/file/schema.ts';
-import { listRequiredPrograms, parseSurvey, formatSurveyScript } from '../survey/survey.ts';
-import { formatMemoryScript } from '../memory/measurement.ts';
+import { listRequiredPrograms, parseSurvey, formatSurveyScript, type Survey } from '../survey/survey.ts';
+import { memoryCall } from '../memory/measurement.ts';
 
 type HostNames = readonly string[];
 const listNames = (nodes: readonly Node[]): HostNames => nodes.map(({ name }) => name);
@@ -46,18 +43,40 @@ async function onEachNode<T>(names: HostNames, question: (name: string) => Promi
   return Object.fromEntries(answers);
 }
 
+/** Each test has its own time limits, and a call may first wait for the node's lock. */
+const askNode = <Request, Answer>(
+  hosts: Pick<Hosts, 'run'>,
+  on: string,
+  call: NodeCall<Request, Answer>,
+  request: NoInfer<Request>,
+) => callNode(hosts, { on, seconds: Infinity }, call, request);
+
+/** A node on which cfha cannot run has a finding about the cause, for which its survey is needed. */
+async function addMemory(
+  { postgres }: RegionSpec,
+  { hosts, name }: { hosts: Hosts; name: string },
+  survey: Survey,
+): Promise<Survey> {
+  if (postgres.memory !== 'auto' || !survey.root) return survey;
+  try {
+    return { ...survey, memory: await askNode(hosts, name, memoryCall, { data: postgres.data }) };
+  } catch (error) {
+    if (!(error instanceof OperationalError) || survey.machine === machine()) throw error;
+    return survey;
+  }
+}
+
+const selectOfEach = <T, Key extends keyof T>(answers: Record<string, T>, key: Key): Record<string, T[Key]> =>
+  Object.fromEntries(Object.entries(answers).map(([name, answer]) => [name, answer[key]]));
+
 /** Returns each node's distribution, programs and versions (its survey), or why commands cannot run there as root. */
 export async function surveyNodes(spec: RegionSpec, hosts: Hosts): Promise<Record<string, SurveyResult>> {
   // Only the survey shows whether a node needs semanage.
-  const script = formatSurveyScript(
-    [...listRequiredPrograms(spec), 'semanage'],
-    listFenceAgents(spec),
-    formatMemoryScript(spec),
-  );
+  const script = formatSurveyScript([...listRequiredPrograms(spec), 'semanage'], listFenceAgents(spec));
   return onEachNode(listNames(spec.nodes), async (name) => {
     const result = await runScript(hosts, name, script);
     try {
-      return parseSurvey(result);
+      return await addMemory(spec, { hosts, name }, parseSurvey(result));
     } catch (error) {
       if (!(error instanceof OperationalError)) throw error;
       // ssh works, but the user cannot become root: sudo asks for a password or refuses.
@@ -71,19 +90,7 @@ export async function surveyNodes(spec: RegionSpec, hosts: Hosts): Promise<Recor
  * Tests the virtual IPs, disk space, fence devices and `postgres.source` on each node. This is not a Pacemaker probe.
  */
 export function probeNodes(context: RegionContext, hosts: Hosts, names: HostNames): Promise<Record<string, HostProbe>> {
-  const script = formatProbeScript(context);
-  return onEachNode(names, async (name) => parseProbeOutput(await runScript(hosts, name, script)));
-}
-
-/** Tests on each node whether the installed PostgreSQL accepts `postgres.settings`. */
-export async function testSettings(
-  context: RegionContext,
-  hosts: Hosts,
-  names: HostNames,
-): Promise<SettingChecksByHost> {
-  if (Object.keys(context.spec.postgres.settings).length === 0) return {};
-  const script = formatSettingTest(context);
-  return onEachNode(names, async (name) => parseSettingCheck(await runScript(hosts, name, script)));
+  return onEachNode(names, (name) => askNode(hosts, name, probeCall, buildProbeRequest(context, name)));
 }
 
 /**
@@ -91,35 +98,36 @@ export async function testSettings(
  * source.
  */
 export async function inspectSource(context: RegionContext, hosts: Hosts, names: HostNames): Promise<SourceInspection> {
-  const { spec, layout } = context;
-  const source = parseSourceFacts(await runScript(hosts, layout.first.name, formatSourceScript(context)));
-  const script = formatSourceSupportScript(context, source.extensions.filter(isSafeExtensionName));
-  const postgres = { ...spec.postgres, settings: selectSettingsToTest(context, source.settings) };
+  const { first, version } = context.layout;
+  const source = await askNode(hosts, first.name, readSourceCall, buildSourceRequest(context));
+  const test = buildSettingTest(context, selectSettingsToTest(context, source.settings));
+  const request = { extensions: source.extensions.filter(isSafeExtensionName), version, test };
+  const answers = await onEachNode(names, (name) => askNode(hosts, name, sourceSupportCall, request));
   return {
     source,
-    offers: await onEachNode(names, async (name) => parseNodeSourceSupport(await runScript(hosts, name, script))),
-    checks: await testSettings({ ...context, spec: { ...spec, postgres } }, hosts, names),
+    offers: selectOfEach(answers, 'offer'),
+    checks: selectOfEach(answers, 'check'),
     placement: findPlacedWay(context) === undefined ? undefined : await inspectPlacement(context, hosts, names),
   };
 }
 
 async function inspectPlacement(context: RegionContext, hosts: Hosts, names: HostNames): Promise<PlacementInspection> {
-  const source = parseSourcePlacement(
-    await runScript(hosts, context.layout.first.name, formatPlacementScript(context)),
-  );
-  const isInPlace = findPlacedWay(context) === 'in_place';
-  const tablespaces = source.tablespaces.map((one) => (isInPlace ? { ...one, chosen: one.location } : one));
-  const script = formatPlacesScript(
-    context,
-    tablespaces.map(({ chosen }) => chosen),
-  );
-  const places = await onEachNode(names, async (name) => parsePlaces(await runScript(hosts, name, script)));
-  return { source: { ...source, tablespaces }, places };
+  const { first, version, data } = context.layout;
+  const request = { source: buildSourceTest(context), destination: { region: context.spec.region, version, data } };
+  const source = await askNode(hosts, first.name, sourcePlacementCall, request);
+  const locations = source.tablespaces.map(({ chosen }) => chosen);
+  return { source, places: await onEachNode(names, (name) => measurePlaces(context, hosts, name, locations)) };
 }
 
-export function measureCapacities(spec: RegionSpec, hosts: Hosts, names: HostNames): Promise<Record<string, Capacity>> {
-  const script = formatCapacityScript(spec);
-  return onEachNode(names, async (name) => parseCapacity(await runScript(hosts, name, script)));
+/** Measures the capacity of each node, and tests `postgres.settings` there. */
+export async function testSizing(
+  context: RegionContext,
+  hosts: Hosts,
+  names: HostNames,
+): Promise<{ capacities: Record<string, Capacity>; settings: SettingChecksByHost }> {
+  const request = { capacity: buildCapacityRequest(context.spec), settings: buildSettingTest(context) };
+  const answers = await onEachNode(names, (name) => askNode(hosts, name, sizingTestCall, request));
+  return { capacities: selectOfEach(answers, 'capacity'), settings: selectOfEach(answers, 'settings') };
 }
 
 /** Returns how far each node's clock is ahead of this host's clock. */
@@ -134,9 +142,7 @@ export function measureClockOffsets(hosts: Hosts, names: HostNames): Promise<Rec
 
 /** Returns for each node the longest time that a test process waited for a CPU, in milliseconds. */
 export function measureSchedulingDelays(hosts: Hosts, names: HostNames): Promise<Record<string, number>> {
-  return onEachNode(names, async (name) =>
-    parseSchedulingDelay(await hosts.run(name, { argv: runPythonArgv, input: schedulingDelayProgram })),
-  );
+  return onEachNode(names, (name) => askNode(hosts, name, schedulingDelayCall, { seconds: 5 }));
 }
 
 /**
@@ -164,22 +170,10 @@ function testPortsOnce({ spec }: RegionContext, hosts: Hosts, nodes: readonly No
     ...(second.length === 0 ? [] : [buildSecondRingTest(second)]),
   ];
   const token = randomBytes(12).toString('hex');
-  return onEachNode(listNames(nodes), async (name) => {
-    const tried = await Promise.all(
-      rings.map((ring) => checkRingPorts(hosts, name, { ring, token, seconds: portTestSeconds })),
-    );
-    return tried.find((one) => 'untried' in one) ?? tried.flatMap((one) => ('untried' in one ? [] : one));
-  });
-}
-
-type PortCheckOptions = { readonly ring: PortTestNetwork; readonly token: string; readonly seconds: number };
-
-async function checkRingPorts(hosts: Hosts, name: string, { ring, ...how }: PortCheckOptions) {
-  const result = await hosts.run(name, { argv: runPythonArgv, input: formatPortTest(ring, name, how) });
-  try {
-    return parsePortResults(ring, result);
-  } catch (error) {
-    if (!(error instanceof OperationalError)) throw error;
-    return { untried: findLastLine(result.stderr) ?? error.message };
-  }
+  return onEachNode(listNames(nodes), (name) =>
+    askNode(hosts, name, portTestCall, { rings, name, token, seconds: portTestSeconds }).catch((error: unknown) => {
+      if (!(error instanceof OperationalError)) throw error;
+      return { untried: error.message };
+    }),
+  );
 }

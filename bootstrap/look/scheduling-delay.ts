@@ -1,30 +1,27 @@
 // Measures how long a process on a node waits for a CPU. If Corosync waits too long for a CPU, its token times out.
-import { parseScriptOutput } from '../../lib/host/processes/script-output.ts';
-import type { Result } from '../../lib/host/processes/exec.ts';
+import { readlinkSync } from 'node:fs';
+import { z } from 'zod';
+import { monotonicMs } from '../../lib/host/clock.ts';
+import { defineNodeCall } from '../../lib/host/node-calls/call.ts';
 
-const measurementSeconds = 5;
+const sleepMs = 10;
 
-/**
- * Sleeps 10 ms at a time with the priority of Corosync, and prints the largest time by which a sleep exceeded 10 ms.
- */
-export const schedulingDelayProgram = `
-import os, time
-try:
-    os.sched_setscheduler(0, os.SCHED_RR, os.sched_param(1))
-except OSError:
-    pass
-longest, end = 0, time.monotonic() + ${String(measurementSeconds)}
-while time.monotonic() < end:
-    start = time.monotonic()
-    time.sleep(0.01)
-    longest = max(longest, time.monotonic() - start - 0.01)
-print('delay %d' % (longest * 1000))
-print('end')
-`;
-
-/**
- * Returns the longest delay in milliseconds. Throws OperationalError if the program failed or its output is incomplete.
- */
-export function parseSchedulingDelay(result: Result): number {
-  return Number(parseScriptOutput(result).one('delay'));
-}
+/** Sleeps with the priority of Corosync, and answers with the most milliseconds by which a sleep has ended late. */
+export const schedulingDelayCall = defineNodeCall({
+  name: 'scheduling-delay',
+  request: z.object({ seconds: z.number() }),
+  answer: z.number(),
+  run: async ({ seconds }, { exec }) => {
+    // Where this priority is refused, Corosync runs without it too.
+    await exec({ argv: ['chrt', '--rr', '--pid', '1', readlinkSync('/proc/self')], timeoutMs: 30_000 });
+    // The thread itself sleeps, so that the event loop adds no delay.
+    const never = new Int32Array(new SharedArrayBuffer(4));
+    const end = monotonicMs() + seconds * 1000;
+    let longest = 0;
+    for (let start = monotonicMs(); start < end; start = monotonicMs()) {
+      Atomics.wait(never, 0, 0, sleepMs);
+      longest = Math.max(longest, monotonicMs() - start - sleepMs);
+    }
+    return Math.floor(longest);
+  },
+});

@@ -1,51 +1,55 @@
-// The part of a host's survey that `postgres.memory: auto` needs.
-import { quoted } from '../../lib/host/processes/shell.ts';
+// Measures what `postgres.memory: auto` needs to know about a host.
+import { globSync } from 'node:fs';
+import { z } from 'zod';
+import { readText } from '../../lib/host/files/disk.ts';
+import { defineNodeCall } from '../../lib/host/node-calls/call.ts';
+import type { Exec } from '../../lib/host/processes/exec.ts';
 import { listPackagings } from '../../lib/postgres/packagings.ts';
 import { megabyte } from '../../lib/units/size.ts';
-import { serviceUser } from '../files/data-directory.ts';
-import type { ScriptOutput } from '../../lib/host/processes/script-output.ts';
-import type { RegionSpec } from '../../region/file/schema.ts';
+import { readUnitProperties } from '../../node/facts/units.ts';
+import { findServiceExec } from '../look/service-exec.ts';
+import { readMemoryInfo } from '../survey/capacity.ts';
 import { memoryRecordPrefix } from './settings.ts';
 
-export type MemoryFacts = {
+const memoryFactsSchema = z.object({
   /** The megabytes that a server under Pacemaker can use. */
-  readonly usable: number;
+  usable: z.number(),
   /** The megabytes from which the present cfha.conf of each data directory is derived. */
-  readonly records: readonly { readonly data: string; readonly size: number }[];
-};
-
-// PostgreSQL runs in Pacemaker's control group. In a container, the topmost group has the container's limit. systemd
-// also knows the limits of a unit that does not run yet.
-const limitsScript = `{
-  awk '$1 == "MemTotal:" { printf "%.0f\\n", $2 * 1024 }' /proc/meminfo
-  for slice in . system.slice system.slice/pacemaker.service; do
-    cat "/sys/fs/cgroup/$slice/memory.max" "/sys/fs/cgroup/$slice/memory.high" "/sys/fs/cgroup/memory/$slice/memory.limit_in_bytes"
-  done
-  systemctl show --value -p MemoryMax -p MemoryHigh -p MemoryLimit -p EffectiveMemoryMax pacemaker.service
-} 2>/dev/null | sed -n 's/^[1-9][0-9]*$/memory &/p'
-`;
+  records: z.array(z.object({ data: z.string(), size: z.number() })).readonly(),
+});
+export type MemoryFacts = z.infer<typeof memoryFactsSchema>;
 
 /**
- * Returns shell code that needs `ownerShellFunctions`. The data directory is not known before the survey, so each usual
- * one is read.
+ * PostgreSQL runs in Pacemaker's control group. In a container, the topmost group has the container's limit. systemd
+ * also knows the limits of a unit that does not run yet.
  */
-export function formatMemoryScript({ postgres: { memory, data } }: RegionSpec): string {
-  if (memory !== 'auto') return '';
-  const places = data === undefined ? listPackagings('[1-9][0-9]').map((one) => one.data) : [quoted(data)];
-  return `${limitsScript}for data in ${places.join(' ')}; do
-  size=$(as_user ${serviceUser} timeout 20 head -c 65536 -- "$data/cfha.conf" 2>/dev/null | sed -n 's/^${memoryRecordPrefix}\\([0-9]*\\) MB.*/\\1/p' | head -n 1)
-  [ -z "$size" ] || printf '%s\\n' "memory-record $size $data"
-done
-`;
+async function readLimits(exec: Exec): Promise<readonly number[]> {
+  const files = ['.', 'system.slice', 'system.slice/pacemaker.service'].flatMap((slice) => [
+    `${slice}/memory.max`,
+    `${slice}/memory.high`,
+    `memory/${slice}/memory.limit_in_bytes`,
+  ]);
+  const properties = ['MemoryMax', 'MemoryHigh', 'MemoryLimit', 'EffectiveMemoryMax'];
+  const [unit = []] = await readUnitProperties(exec, ['pacemaker.service'], properties);
+  const values = [...files.map((file) => readText(`/sys/fs/cgroup/${file}`)), ...new Map(unit).values()];
+  return [readMemoryInfo('MemTotal'), ...values].map(Number).filter((bytes) => bytes > 0);
 }
 
-/** Returns undefined if the memory was not measured. */
-export function parseMemoryFacts(answer: ScriptOutput): MemoryFacts | undefined {
-  const limits = answer.all('memory').map(Number);
-  if (limits.length === 0) return undefined;
-  const records = answer.all('memory-record').map((line) => {
-    const [size, data = ''] = line.split(/ (.*)/);
-    return { data, size: Number(size) };
-  });
-  return { usable: Math.floor(Math.min(...limits) / megabyte), records };
+async function readRecord(data: string, exec: Exec): Promise<MemoryFacts['records']> {
+  const { stdout } = await exec({ argv: ['timeout', '20', 'head', '-c', '65536', '--', `${data}/cfha.conf`] });
+  const [, size] = new RegExp(`^${RegExp.escape(memoryRecordPrefix)}(\\d+) MB`, 'm').exec(stdout) ?? [];
+  return size === undefined ? [] : [{ data, size: Number(size) }];
 }
+
+/** Without `data`, each usual data directory is read, because the region's is not known before the survey. */
+export const memoryCall = defineNodeCall({
+  name: 'memory',
+  request: z.object({ data: z.string().optional() }),
+  answer: memoryFactsSchema,
+  run: async ({ data }, { exec }) => {
+    const places = data === undefined ? globSync(listPackagings('[1-9][0-9]').map((one) => one.data)) : [data];
+    const asUser = await findServiceExec(exec);
+    const records = asUser === undefined ? [] : await Promise.all(places.map((place) => readRecord(place, asUser)));
+    return { usable: Math.floor(Math.min(...(await readLimits(exec))) / megabyte), records: records.flat() };
+  },
+});

@@ -1,13 +1,11 @@
 // Tests a fence device before a running region gets its new options, machines or password. A mistake would end the
 // region's fencing.
-import type { Hosts } from '../../lib/host/hosts.ts';
+import { callNode, type Hosts } from '../../lib/host/hosts.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import type { RegionContext } from '../context.ts';
 import { listFenceDevices, listFenceSecretPaths, type FenceDevice } from '../../region/inventory/fence-devices.ts';
-import { parseScriptOutput } from '../../lib/host/processes/script-output.ts';
 import { findClusterFacts, type Facts } from '../look/facts.ts';
-import { formatFenceProbe, parseFenceAnswers } from '../look/fencing/device-probe.ts';
-import { runScript } from '../look/preflight-scripts.ts';
+import { buildFenceProbe, fenceProbeCall } from '../look/fencing/device-probe.ts';
 import type { Message } from '../../region/messages.ts';
 import { buildDesiredConfiguration } from '../plan/cib/desired-configuration.ts';
 import { listDeviceAnswerFindings } from './findings/fencing/devices.ts';
@@ -36,9 +34,13 @@ export async function probeChangedDevices(
     (device) => hasNewOptions(device, context, facts) || hasNewSecret(device, context, facts),
   );
   if (changed.length === 0 || context.adoption === 'release') return [];
-  const script = `${formatFenceProbe(context, changed)}echo end\n`;
+  const request = buildFenceProbe(context, changed);
   const probe = async (host: string): Promise<Message[]> =>
-    listDeviceAnswerFindings(context, host, parseFenceAnswers(parseScriptOutput(await runScript(hosts, host, script))));
+    listDeviceAnswerFindings(
+      context,
+      host,
+      await callNode(hosts, { on: host, seconds: Infinity }, fenceProbeCall, request),
+    );
   const unprobed = Object.keys(facts.hosts).filter((host) => !Object.hasOwn(probes, host));
   return (await Promise.all(unprobed.map(probe))).flat();
 }

@@ -1,10 +1,10 @@
 // Decides which tests of the preflight run on the nodes, and runs them.
-import type { Hosts } from '../../lib/host/hosts.ts';
+import { callNode, type Hosts } from '../../lib/host/hosts.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import type { RegionContext } from '../context.ts';
 import { getHostFacts, type Facts } from '../look/facts.ts';
-import { inspectSource, probeNodes, runScript, testPorts } from '../look/preflight-scripts.ts';
-import { formatVirtualIpScript, parseProbeOutput } from '../look/probe.ts';
+import { inspectSource, probeNodes, testPorts } from '../look/preflight-scripts.ts';
+import { virtualIpProbeCall } from '../look/virtual-ip-probe.ts';
 import type { Message } from '../../region/messages.ts';
 import { checkNewMachines } from '../nodes/feature-set.ts';
 import { isRegionCluster } from '../plan/goals/cluster.ts';
@@ -14,7 +14,7 @@ import { probeChangedDevices } from './changed-devices.ts';
 import { listNewVirtualIps, listVirtualIpFindings } from './findings/network.ts';
 import { listSourceContentFindings, type SourceInspection } from './findings/source/source.ts';
 import { isRegionBuilt, isStorageUnmounted, type PreflightInput } from './preflight.ts';
-import { parseStateFiles } from '../files/source/state-files.ts';
+import { decodeStateFiles } from '../files/source/state-files.ts';
 import { compareAdoptedSettings, compareSourceSettings } from '../setting-changes/preflight.ts';
 
 /**
@@ -82,9 +82,12 @@ export async function probeChanges(context: RegionContext, hosts: Hosts, input: 
 export async function probeNewVirtualIps(context: RegionContext, hosts: Hosts, facts: Facts): Promise<Message[]> {
   const addresses = listNewVirtualIps(context.spec, facts);
   if (addresses.length === 0 || context.adoption === 'release' || !isRegionBuilt(context, facts)) return [];
-  const script = formatVirtualIpScript(addresses);
   const probe = async (host: string) =>
-    listVirtualIpFindings(host, addresses, parseProbeOutput(await runScript(hosts, host, script)));
+    listVirtualIpFindings(
+      host,
+      addresses,
+      await callNode(hosts, { on: host, seconds: Infinity }, virtualIpProbeCall, addresses),
+    );
   return (await Promise.all(Object.keys(facts.hosts).map(probe))).flat();
 }
 
@@ -117,7 +120,7 @@ async function compareSettings(
   { placement }: SourceInspection,
 ): Promise<Message[]> {
   const { backup: _, tar, ...others } = context.spec.postgres.source ?? {};
-  const files = parseStateFiles(placement?.source.stdout ?? '');
+  const files = decodeStateFiles(placement?.source.stateFiles ?? []);
   const isComparable = tar === undefined ? Object.values(others).some(Boolean) : files.size > 0;
   return isComparable ? compareSourceSettings({ context, hosts }, files) : [];
 }

@@ -8,8 +8,7 @@ import type { RegionContext } from '../context.ts';
 import { remarkFunction } from '../files/source/clients.ts';
 import { listDestinationWords, tablespaceFunctions, type Destination } from '../files/source/tablespaces.ts';
 import type { Facts } from '../look/facts.ts';
-import { parsePlaces } from '../look/source/placement-facts.ts';
-import { formatPlacesScript } from '../look/source/placement-script.ts';
+import { measurePlaces } from '../look/source/places.ts';
 import type { Message } from '../../region/messages.ts';
 import { listPlaceFindings } from '../preflight/findings/source/placement.ts';
 import { isStorageUnmounted } from '../preflight/preflight.ts';
@@ -60,14 +59,11 @@ export async function checkPlaces(
       chosen,
     }));
   const bytes = tablespaces.reduce((rest, one) => rest - one.bytes, plan.bytes);
-  const input = formatPlacesScript(
-    context,
-    tablespaces.map(({ chosen }) => chosen),
-  );
+  const places = tablespaces.map(({ chosen }) => chosen);
   // Storage that bootstrap has yet to create cannot be measured.
   for (const [name] of Object.entries(facts.hosts).filter(([, host]) => !isStorageUnmounted(host))) {
-    const places = parsePlaces(await hosts.run(name, { argv: ['sh', '-s'], input }));
-    findings.push(...listPlaceFindings(name, { bytes, tablespaces }, places));
+    const found = await measurePlaces(context, hosts, name, places);
+    findings.push(...listPlaceFindings(name, { bytes, tablespaces }, found));
   }
   return findings;
 }

@@ -1,19 +1,19 @@
 // Shows what taking over a database does to its settings, and refuses limits that its data exceed. Each way reads a
 // `FormerServer`, and predicts the next settings; the comparison is the same for all.
-import type { Hosts } from '../../lib/host/hosts.ts';
-import { OperationalError, type Argv, type Result } from '../../lib/host/processes/exec.ts';
+import { callNode, type Hosts } from '../../lib/host/hosts.ts';
+import type { NodeCall } from '../../lib/host/node-calls/call.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { formatConninfo } from '../../lib/postgres/client/conninfo.ts';
 import { UnreadableSettings } from '../../lib/postgres/settings/config-files.ts';
 import type { RegionContext } from '../context.ts';
-import { parseStateFiles, type StateFiles } from '../files/source/state-files.ts';
-import type { UpgradeSource } from '../files/source/upgrade/old-data.ts';
-import { decodeBase64, parseScriptOutput } from '../../lib/host/processes/script-output.ts';
+import { serviceUser } from '../files/data-directory.ts';
+import { decodeStateFiles, type StateFiles } from '../files/source/state-files.ts';
+import type { UpgradeSource } from '../files/source/upgrade/old-database.ts';
 import type { Facts, HostFacts } from '../look/facts.ts';
-import { formatConnectionString } from '../look/probe.ts';
+import { formatConnectionString } from '../files/source/source-server.ts';
 import { noUse } from './server-use.ts';
-import { formatSettingTest, parseSettingCheck } from '../look/setting-test.ts';
+import { buildSettingTest, settingTestCall } from '../look/setting-test.ts';
 import type { Message } from '../../region/messages.ts';
-import { asServiceUserArgv } from '../plan/goals/data/standby-data.ts';
 import { listExceededLimits } from '../preflight/findings/settings/setting-use.ts';
 import { isPrintable } from '../preflight/findings/source/settings.ts';
 import { listAgentParameters } from '../../region/file/schema.ts';
@@ -27,18 +27,23 @@ import {
   predictUpgradedSettings,
   type NextSettings,
 } from './prediction.ts';
-import { askNewInstanceArgv, askServerArgv, fixedNames, parseServer } from './server-reader.ts';
-import { decodeControlArgv, parseStoredServer, readDirectoryArgv } from './stored-server.ts';
+import { directorySettingsCall } from './directory-reader.ts';
+import { fixedNames, newInstanceSettingsCall, parseServer, serverSettingsCall } from './server-reader.ts';
+import { parseStoredServer } from './stored-server.ts';
 import { listInitdbOptions } from '../plan/goals/data/first-instance.ts';
 
 type Region = { readonly context: RegionContext; readonly hosts: Pick<Hosts, 'run'> };
 type Node = Region & { readonly host: string };
 
-const run = ({ hosts, host }: Node, argv: Argv, input = ''): Promise<Result> =>
-  hosts.run(host, { argv: asServiceUserArgv(...argv), input: `${input}\n`, timeoutMs: 600_000 });
+const ask = <Request, Answer>({ hosts, host }: Node, call: NodeCall<Request, Answer>, request: NoInfer<Request>) =>
+  callNode(hosts, { on: host, user: serviceUser, seconds: 600 }, call, request);
 
-const readServer = async (node: Node, argv: Argv, password = ''): Promise<ReturnType<typeof parseServer>> =>
-  parseServer(parseScriptOutput(await run(node, argv, password)));
+const readServer = async (node: Node, connection: string, password = '') =>
+  parseServer(await ask(node, serverSettingsCall, { bindir: node.context.layout.bindir, connection, password }));
+
+/** `options` are those of initdb. */
+const readNewInstance = async (node: Node, options: readonly string[]) =>
+  parseServer(await ask(node, newInstanceSettingsCall, { bindir: node.context.layout.bindir, options }));
 
 function reportUncompared(host: string, error: unknown): Message[] {
   if (!(error instanceof OperationalError || error instanceof UnreadableSettings)) throw error;
@@ -58,13 +63,13 @@ export async function compareAdoptedSettings(region: Region, facts: Facts): Prom
 }
 
 async function compareNode(node: Node, found: HostFacts): Promise<Message[]> {
-  const { spec, layout } = node.context;
+  const { spec } = node.context;
   if (found.settingLines === undefined) throw new OperationalError('PostgreSQL does not answer');
   const connection = formatConninfo({
     host: listAgentParameters(spec)['socketdir'] ?? '',
     port: String(spec.postgres.port),
   });
-  const former = await readServer(node, askServerArgv(layout.bindir, connection));
+  const former = await readServer(node, connection);
   const next = new Map([...placeValues(former.ofAgent), ...predictNodeSettings(node.context, found)]);
   return listChangeNotes(node.host, { former, next, definitions: former.definitions }, true);
 }
@@ -105,44 +110,41 @@ async function readTransition(node: Node, files: StateFiles): Promise<Transition
 type Login = Parameters<typeof formatConnectionString>[0];
 
 function readSourceServer(node: Node, login: Login): Promise<FormerServer> {
-  const { layout, passwords } = node.context;
-  return readServer(node, askServerArgv(layout.bindir, formatConnectionString(login)), passwords.source);
+  return readServer(node, formatConnectionString(login), node.context.passwords.source);
 }
 
 async function readStored(node: Node, files: StateFiles, bindir: string): Promise<FormerServer> {
-  const { definitions } = await readServer(node, askNewInstanceArgv(bindir, ['--no-locale']));
-  const file = files.get('global/pg_control')?.toString('base64');
-  const control = file && parseScriptOutput(await run(node, decodeControlArgv(bindir), file)).one('control');
+  const control = files.get('global/pg_control')?.toString('base64');
+  const answers = await ask(node, newInstanceSettingsCall, { bindir, options: ['--no-locale'], control });
   const isBackup = node.context.spec.postgres.source?.backup !== undefined;
-  return parseStoredServer({ files, control: decodeBase64(control) ?? '', definitions, isBackup });
+  return parseStoredServer({
+    files,
+    control: answers.control,
+    definitions: parseServer(answers).definitions,
+    isBackup,
+  });
 }
 
 async function readDirectory(node: Node, source: UpgradeSource): Promise<FormerServer> {
-  const result = await run(node, readDirectoryArgv(source));
-  const output = parseScriptOutput(result);
-  const former = await readStored(node, parseStateFiles(result.stdout), output.one('programs') ?? '');
-  return { ...former, isConfigOutside: output.one('config') === 'outside' };
+  const { files, bindir, isConfigOutside } = await ask(node, directorySettingsCall, source);
+  return { ...(await readStored(node, decodeStateFiles(files), bindir)), isConfigOutside };
 }
 
 /** A base backup has no slots, and the source keeps its receivers. */
 async function readClone(node: Node, login: Login): Promise<Transition> {
   const source = await readSourceServer(node, login);
-  const { definitions } = await readServer(node, askNewInstanceArgv(node.context.layout.bindir, ['--no-locale']));
+  const { definitions } = await readNewInstance(node, ['--no-locale']);
   const former = { ...source, use: { ...source.use, slots: [], receivers: [] } };
   return { former, definitions, next: keepFixed(former, await predictCarried(node, former)) };
 }
 
 /** A file of pg_dump has none of its server's settings. Of a server, only the clients move on. */
 async function readDump(node: Node, login: Login | undefined): Promise<Transition> {
-  const { spec, layout } = node.context;
   const source =
     login === undefined
       ? parseStoredServer({ files: new Map(), control: '', definitions: new Map(), isBackup: false })
       : await readSourceServer(node, login);
-  const { definitions, configured } = await readServer(
-    node,
-    askNewInstanceArgv(layout.bindir, listInitdbOptions(spec)),
-  );
+  const { definitions, configured } = await readNewInstance(node, listInitdbOptions(node.context.spec));
   const former = { ...source, use: { ...noUse, connections: source.use.connections } };
   return { former, definitions, next: predictDumpedSettings(node.context, former, configured) };
 }
@@ -150,7 +152,7 @@ async function readDump(node: Node, login: Login | undefined): Promise<Transitio
 /** The upgrade leaves the slots behind, and pg_upgrade itself refuses prepared transactions. */
 async function readUpgrade(node: Node, key: UpgradeSource): Promise<Transition> {
   const source = await readDirectory(node, key);
-  const { definitions, configured } = await readServer(node, askNewInstanceArgv(node.context.layout.bindir, []));
+  const { definitions, configured } = await readNewInstance(node, []);
   const former = { ...source, use: { ...source.use, slots: [], prepared: 0 } };
   return { former, definitions, next: keepFixed(former, predictUpgradedSettings(node.context, former, configured)) };
 }
@@ -164,10 +166,8 @@ async function predictCarried({ context, hosts, host }: Node, former: FormerServ
     former.configured,
     (name, value) => (former.definitions.has(name) || name.startsWith('ssl_')) && isPrintable(name, value),
   );
-  const spec = { ...context.spec, postgres: { ...context.spec.postgres, settings: Object.fromEntries(tested) } };
-  const { refused } = parseSettingCheck(
-    await hosts.run(host, { argv: ['sh', '-s'], input: formatSettingTest({ ...context, spec }) }),
-  );
+  const test = buildSettingTest(context, Object.fromEntries(tested));
+  const { refused } = await callNode(hosts, { on: host, seconds: Infinity }, settingTestCall, test);
   const unusable = refused
     .map(({ name }) => name.replace(/^ssl_(cert|key)_file$/, 'ssl'))
     .filter((name) => !/^ssl_(\w+_file|library)$|^log_directory$/.test(name));

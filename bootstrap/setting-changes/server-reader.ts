@@ -1,12 +1,16 @@
-// Reads the settings of a running server, and those of a new instance. The programs run as the service user, on a host
-// that may lack cfha.
+// Reads the settings of a running server, and those of a new instance. The calls are the service user's.
+import { join } from 'node:path';
 import * as z from 'zod';
+import { createTemporaryDirectory, removeOwnDirectory } from '../../lib/host/files/directories.ts';
+import { makeDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
-import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
-import { quoted } from '../../lib/host/processes/shell.ts';
-import { parseJson } from '../../lib/json.ts';
-import { limits } from '../../lib/limits.ts';
-import { decodeBase64, type ScriptOutput } from '../../lib/host/processes/script-output.ts';
+import { findLastLine } from '../../lib/host/hosts.ts';
+import { getOwnIdentity } from '../../lib/host/identity.ts';
+import { defineNodeCall } from '../../lib/host/node-calls/call.ts';
+import { OperationalError, type Command, type Exec } from '../../lib/host/processes/exec.ts';
+import type { Client } from '../files/source/clients.ts';
+import { askPsql } from '../look/source/answers.ts';
+import { parseRows } from '../look/source/source-facts.ts';
 import { countConnectionsSql, formatServerUseSql, noUse, serverUseSchema } from './server-use.ts';
 import { isAgentFile, type Definitions, type FormerServer, type Values } from './former-server.ts';
 
@@ -25,61 +29,90 @@ const lineSchema = z.object({ name: text, value: text, file: text });
 const rowSchema = lineSchema.extend({ type: text, unit: text, context: text, source: text, initial: text });
 type Row = z.infer<typeof rowSchema>;
 
-/** The shell function `report KEY` prints its input as one line. */
-export const reportFunction = `report() { echo "$1 $(head -c ${limits.sourceAnswer.max} | base64 -w0)"; }\n`;
-
-// An old server or a role without privileges answers only some of the questions. A role that may only replicate answers
-// the last one.
-const askServerProgram = `${reportFunction}IFS= read -r PGPASSWORD
-export PGPASSWORD PGREQUIREAUTH='!password' PGCLIENTENCODING=UTF8 PGOPTIONS='' PGDATABASE=postgres
-client=$1/psql target=$2
-ask() { timeout 70 "$client" -XAtqw -d "$target" -c 'SET search_path = pg_catalog; SET statement_timeout = 0; SET role = none' -c "$1" 2>&1; }
-ask ${quoted(settingsSql)} | report settings
-ask ${quoted(linesSql)} | report lines
-ask ${quoted(`SELECT ${countConnectionsSql}`)} | report connections
-{ ask ${quoted(`SELECT ${formatServerUseSql(true)}`)} || ask ${quoted(`SELECT ${formatServerUseSql(false)}`)}; } | report use
-ask 'SELECT 1' >/dev/null || timeout 70 "$client" -XAtqwz0 -d "$target replication=1" -c 'SHOW ALL' | report shown
-echo end`;
-
-/** Returns the command for `parseServer`. The command reads a line with the password. */
-export const askServerArgv = (bindir: string, connection: string): Argv => [
-  'sh',
-  '-uc',
-  askServerProgram,
-  'read-settings',
-  bindir,
-  connection,
-];
-
-// Only a server tells the defaults and units of its build, and only initdb tells what it chooses on this host.
-const askNewInstanceProgram = String.raw`${reportFunction}bindir=$1; shift
-unset TMPDIR; work=$(mktemp -dt cfha-test.XXXXXXXX)
-trap 'rm -rf -- "$work"' EXIT
-trap 'exit 1' HUP INT PIPE TERM
-if "$bindir/initdb" --help | grep -q -e '-N,'; then set -- -N "$@"; fi
-"$bindir/initdb" -D "$work/data" --auth=reject "$@" >/dev/null
-printf '%s\n' "COPY (${settingsSql.replaceAll('\n', '')}) TO '$work/rows' (FORMAT csv, QUOTE E'\\001', DELIMITER E'\\002')" |
-  "$bindir/postgres" --single -D "$work/data" postgres >/dev/null
-report settings <"$work/rows"
-echo end`;
+/** The output of psql for each question. */
+const serverAnswersSchema = z.object({
+  settings: z.string(),
+  lines: z.string().optional(),
+  connections: z.string().optional(),
+  use: z.string().optional(),
+  shown: z.string().optional(),
+});
+type ServerAnswers = z.infer<typeof serverAnswersSchema>;
 
 /**
- * Returns the command that prints the settings of a temporary instance, for `parseServer`. `options` are those of
- * initdb.
+ * An old server or a role without privileges answers only some of the questions. A role that may only replicate answers
+ * the last one. They are asked in turn, because the sessions are counted.
  */
-export const askNewInstanceArgv = (bindir: string, options: readonly string[]): Argv => [
-  'sh',
-  '-euc',
-  askNewInstanceProgram,
-  'read-defaults',
-  bindir,
-  ...options,
-];
+async function askServer(client: Client): Promise<ServerAnswers> {
+  const prologue = 'SET search_path = pg_catalog; SET statement_timeout = 0; SET role = none';
+  const ask = (sql: string) => askPsql(client, ['-c', prologue, '-c', sql]);
+  const settings = await ask(settingsSql);
+  if (!settings.isAnswered && !(await ask('SELECT 1')).isAnswered) {
+    const replication = { ...client, connection: `${client.connection} replication=1` };
+    const shown = await askPsql(replication, ['-z0', '-c', 'SHOW ALL']);
+    return { settings: settings.text, shown: shown.isAnswered ? shown.text : '' };
+  }
+  const lines = await ask(linesSql);
+  const connections = await ask(`SELECT ${countConnectionsSql}`);
+  const full = await ask(`SELECT ${formatServerUseSql(true)}`);
+  const use = full.isAnswered ? full : await ask(`SELECT ${formatServerUseSql(false)}`);
+  return { settings: settings.text, lines: lines.text, connections: connections.text, use: use.text };
+}
 
-const readAnswer = (output: ScriptOutput, key: string): string => decodeBase64(output.one(key)) ?? '';
+/** The answer is for `parseServer`. */
+export const serverSettingsCall = defineNodeCall({
+  name: 'server-settings',
+  request: z.object({ bindir: z.string(), connection: z.string(), password: z.string() }),
+  answer: serverAnswersSchema,
+  run: askServer,
+});
 
-const parseRows = <T>(schema: z.ZodType<T>, answer: string): readonly T[] =>
-  answer.split('\n').flatMap((line) => schema.safeParse(parseJson(line)).data ?? []);
+async function run(exec: Exec, command: Command): Promise<string> {
+  const { code, stdout, stderr, failure } = await exec(command);
+  if (code === 0) return stdout;
+  throw new OperationalError(findLastLine(stderr) ?? `${command.argv[0]}: ${failure ?? `exit code ${String(code)}`}`);
+}
+
+/** `options` are those of initdb. `control`: a pg_control of the same version, in base64. */
+const newInstanceSchema = z.object({
+  bindir: z.string(),
+  options: z.array(z.string()).readonly(),
+  control: z.string().optional(),
+});
+type NewInstance = z.infer<typeof newInstanceSchema>;
+
+/** Only a server tells the defaults and units of its build, and only initdb tells what it chooses on this host. */
+async function askNewInstance({ bindir, options }: NewInstance, work: string, exec: Exec): Promise<string> {
+  const [initdb, data, rows] = [`${bindir}/initdb`, `${work}/data`, `${work}/rows`];
+  const noSync = (await exec({ argv: [initdb, '--help'] })).stdout.includes('-N,') ? ['-N'] : [];
+  await run(exec, { argv: [initdb, '-D', data, '--auth=reject', ...noSync, ...options] });
+  const input = `COPY (${settingsSql.replaceAll('\n', '')}) TO '${rows}' (FORMAT csv, QUOTE E'\\001', DELIMITER E'\\002')\n`;
+  await run(exec, { argv: [`${bindir}/postgres`, '--single', '-D', data, 'postgres'], input });
+  return readText(rows) ?? '';
+}
+
+async function decodeControl({ bindir, control = '' }: NewInstance, work: string, exec: Exec): Promise<string> {
+  if (control === '') return '';
+  makeDirectory(`${work}/global`, { ...getOwnIdentity(), mode: 0o700 });
+  replaceFile(`${work}/global/pg_control`, Buffer.from(control, 'base64'), { ...getOwnIdentity(), mode: 0o600 });
+  return run(exec, { argv: [`${bindir}/pg_controldata`, work] });
+}
+
+/** Answers with the settings of a temporary instance, for `parseServer`, and with the output of pg_controldata. */
+export const newInstanceSettingsCall = defineNodeCall({
+  name: 'new-instance-settings',
+  request: newInstanceSchema,
+  answer: z.object({ settings: z.string(), control: z.string() }),
+  run: async (request, { exec }) => {
+    // TMPDIR may be a directory that only root can enter.
+    const work = createTemporaryDirectory(join('/tmp', 'cfha-test.'), { ...getOwnIdentity(), mode: 0o700 });
+    try {
+      return { settings: await askNewInstance(request, work, exec), control: await decodeControl(request, work, exec) };
+    } finally {
+      removeOwnDirectory(work);
+    }
+  },
+});
 
 /** What initdb fixes. The other read-only settings describe the build, or follow from others. */
 export const fixedNames: readonly string[] = ['data_checksums', 'wal_segment_size'];
@@ -99,15 +132,15 @@ export const listDefaults = (definitions: Definitions): Values =>
 /**
  * `ofAgent`: the values from the files of a resource agent. Throws `OperationalError` if the server has not answered.
  */
-export function parseServer(output: ScriptOutput): FormerServer & { readonly ofAgent: Values } {
-  const answer = readAnswer(output, 'settings');
+export function parseServer(answers: ServerAnswers): FormerServer & { readonly ofAgent: Values } {
+  const answer = answers.settings;
   const rows = parseRows(rowSchema, answer).filter(
     ({ name, context }) => context !== 'internal' || fixedNames.includes(name),
   );
-  const shown = parseShownValues(readAnswer(output, 'shown'));
+  const shown = parseShownValues(answers.shown);
   if (rows.length + shown.size === 0)
     throw new OperationalError(cleanLine(answer.trim()) || 'the server returned no answer');
-  const lines = parseRows(lineSchema, readAnswer(output, 'lines'));
+  const lines = parseRows(lineSchema, answers.lines);
   const definitions = new Map(
     rows.map((row) => [
       row.name,
@@ -125,7 +158,7 @@ export function parseServer(output: ScriptOutput): FormerServer & { readonly ofA
   ]);
   const all = new Map([...toValues(rows), ...shown]);
   const [config, data] = [all.get('config_file'), all.get('data_directory')];
-  const [connections] = parseRows(z.number(), readAnswer(output, 'connections'));
+  const [connections] = parseRows(z.number(), answers.connections);
   return {
     definitions,
     inForce: new Map([...listDefaults(definitions), ...configured]),
@@ -133,12 +166,12 @@ export function parseServer(output: ScriptOutput): FormerServer & { readonly ofA
     configured,
     altered: [...lines, ...rows].filter(({ file }) => file.endsWith('/postgresql.auto.conf')).map(({ name }) => name),
     isConfigOutside: config !== `${data ?? ''}/postgresql.conf`,
-    use: parseRows(serverUseSchema, readAnswer(output, 'use'))[0] ?? { ...noUse, connections },
+    use: parseRows(serverUseSchema, answers.use)[0] ?? { ...noUse, connections },
     ofAgent: toValues(ofServer.filter(({ file }) => isAgentFile(file))),
   };
 }
 
-function parseShownValues(answer: string): Values {
+function parseShownValues(answer = ''): Values {
   const rows = [...answer.matchAll(/([^\0]*)\0([^\0]*)\0[^\0]*\0/gy)];
   return new Map(rows.map(([, name = '', value = '']) => [name.toLowerCase(), value === '(disabled)' ? '' : value]));
 }

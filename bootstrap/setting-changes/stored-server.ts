@@ -1,56 +1,17 @@
 // Reads the settings of a server that cannot be asked: from a data directory, a tar file or a backup.
 import { basename, dirname, join } from 'node:path';
 import * as z from 'zod';
-import type { Argv } from '../../lib/host/processes/exec.ts';
 import { parseJson } from '../../lib/json.ts';
 import { findLastCheckpoint } from '../../lib/postgres/data/controldata.ts';
 import { parseServerOptions, readConfigFiles, type Settings } from '../../lib/postgres/settings/config-files.ts';
 import { parseConfigText } from '../../lib/postgres/settings/config-text.ts';
 import { recordOf } from '../../lib/record-schema.ts';
 import { chosenSettingsHeading } from '../files/server-settings.ts';
-import { stateFileFunctions, type StateFiles } from '../files/source/state-files.ts';
-import { listOldDataWords, oldDataScript, type UpgradeSource } from '../files/source/upgrade/old-data.ts';
+import type { StateFiles } from '../files/source/state-files.ts';
 import type { ServerUse } from './server-use.ts';
-import { showConfigFunction } from '../look/source/source-script.ts';
 import { isAgentFile, selectValues, type Definitions, type FormerServer, type Values } from './former-server.ts';
-import { listDefaults, reportFunction } from './server-reader.ts';
+import { listDefaults } from './server-reader.ts';
 import { parseStoredUse } from './stored-use.ts';
-
-const readDirectoryProgram = `${oldDataScript}${showConfigFunction}${stateFileFunctions}cd "$old" || exit 1
-find . -maxdepth 3 -name base -prune -o -type f ! -name '*.conf' -printf '%P\\n' | print_state_files cat --
-show "$config" 0 | print_state_file postgresql.conf
-show "$old/postgresql.auto.conf" 0 | print_state_file postgresql.auto.conf
-case $(realpath -- "$config") in "$old"/*) ;; *) echo 'config outside' ;; esac
-echo "programs $at"
-echo end`;
-
-/**
- * Returns the service user's command that prints the state files of a data directory, with the includes resolved, and
- * its bindir.
- */
-export const readDirectoryArgv = (source: UpgradeSource): Argv => [
-  'sh',
-  '-euc',
-  readDirectoryProgram,
-  'read-directory',
-  ...listOldDataWords(source, ''),
-];
-
-const decodeControlProgram = `${reportFunction}unset TMPDIR; work=$(mktemp -dt cfha-test.XXXXXXXX)
-trap 'rm -rf -- "$work"' EXIT
-mkdir "$work/global"; base64 -d >"$work/global/pg_control"
-LC_ALL=C "$1/pg_controldata" "$work" >"$work/text"
-report control <"$work/text"
-echo end`;
-
-/** Returns the command that runs pg_controldata on the file that it reads in base64. */
-export const decodeControlArgv = (bindir: string): Argv => [
-  'sh',
-  '-euc',
-  decodeControlProgram,
-  'decode-control',
-  bindir,
-];
 
 export type StoredData = {
   readonly files: StateFiles;

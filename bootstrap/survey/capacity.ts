@@ -1,75 +1,104 @@
 // Measures the size of a host: processors, memory, and the disk space for the operating system, the data and the WAL
-// archive.
-import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
-import type { Result } from '../../lib/host/processes/exec.ts';
-import { formatAssignments } from '../../lib/host/processes/shell.ts';
-import { serviceUser } from '../files/data-directory.ts';
+// archive. The measurement changes nothing.
+import { statSync } from 'node:fs';
+import { z } from 'zod';
+import { readOrUndefined } from '../../lib/host/files/bounded-read.ts';
+import { isDirectory, readText, realPath } from '../../lib/host/files/disk.ts';
+import { callWith, defineNodeCall } from '../../lib/host/node-calls/call.ts';
+import { OperationalError, type Argv, type Exec } from '../../lib/host/processes/exec.ts';
+import { recordOf } from '../../lib/record-schema.ts';
+import { measureFileSystem } from '../../node/facts/file-system.ts';
 import type { RegionSpec } from '../../region/file/schema.ts';
-import { parseScriptOutput } from '../../lib/host/processes/script-output.ts';
+import { serviceUser } from '../files/data-directory.ts';
 
 /** All sizes are bytes. A value is undefined if the host has not reported it. */
-export type Capacity = {
-  readonly processors: number | undefined;
-  readonly memory: number | undefined;
-  readonly swap: number;
+export const capacitySchema = z.object({
+  processors: z.number().optional(),
+  memory: z.number().optional(),
+  swap: z.number(),
   /** The part of the memory that is reserved for huge pages. */
-  readonly hugePages: number;
+  hugePages: z.number(),
   /** The free space of the file systems with /var/lib and /var/log, by mount point. */
-  readonly systemSpace: Readonly<Record<string, number>>;
+  systemSpace: recordOf(z.number()),
   /** The size of `storage.device`. */
-  readonly device: number | undefined;
+  device: z.number().optional(),
   /**
    * The size to which the WAL archive can grow: its files and the free space. Measured only with
    * `postgres.archive.space`.
    */
-  readonly archiveRoom: number | undefined;
-};
+  archiveRoom: z.number().optional(),
+});
+export type Capacity = z.infer<typeof capacitySchema>;
 
-/**
- * Prints the free and the used bytes of the WAL archive ($1). Runs as the service user, because root may have no access
- * to an NFS export. $2: whether the directory must be a mount point.
- */
-const measureArchiveSpaceProgram = `[ "$2" = no ] || mountpoint -q -- "$1" || exit 0
-echo "archive-free $(df -B1 --output=avail -- "$1" | tail -n 1)"
-echo "archive-used $(du -sx -B1 -- "$1/." | cut -f 1)"`;
+/** `isMount`: whether the directory must be a mount point. */
+const archiveSchema = z.object({ directory: z.string(), isMount: z.boolean() });
 
-const capacityProgram = `echo "processors $(nproc)"
-awk '$3 == "kB" { print $1, $2 }' /proc/meminfo
-df -B1 --output=avail,target /var/lib /var/log | awk 'NR > 1 { print "system", $1, $2 }'
-[ -b "$device" ] && echo "device $(blockdev --getsize64 "$device")"
-[ -n "$archive" ] && as_user "$user" timeout -k 5 60 sh -c "$room" room "$archive" "$mounted"
-echo end
-`;
+export const capacityRequestSchema = z.object({ device: z.string().optional(), archive: archiveSchema.optional() });
+type CapacityRequest = z.infer<typeof capacityRequestSchema>;
 
-/** Returns the script that measures a host. The script changes nothing. */
-export function formatCapacityScript({ storage, postgres }: RegionSpec): string {
-  const { directory = '', space, mount } = postgres.archive ?? {};
-  const variables = {
-    device: storage?.device ?? '',
-    archive: space === undefined ? '' : directory,
-    mounted: mount === undefined ? 'no' : 'yes',
-    user: serviceUser,
-    room: measureArchiveSpaceProgram,
-  };
-  return formatAssignments(variables) + ownerShellFunctions + capacityProgram;
+export function buildCapacityRequest({ storage, postgres }: RegionSpec): CapacityRequest {
+  const { directory, space, mount } = postgres.archive ?? {};
+  const isMeasured = space !== undefined && directory !== undefined;
+  return { device: storage?.device, archive: isMeasured ? { directory, isMount: mount !== undefined } : undefined };
 }
 
-/** Parses the output of the capacity script. Throws `OperationalError` if the output is truncated. */
-export function parseCapacity(result: Result): Capacity {
-  const answer = parseScriptOutput(result);
-  const read = (key: string, unit = 1): number | undefined => {
-    const text = answer.one(key) ?? '';
-    return /^ *\d+$/.test(text) ? Number(text) * unit : undefined;
-  };
-  const [free, used] = [read('archive-free'), read('archive-used')];
-  const systems = answer.all('system').map((line) => line.split(' '));
+async function askNumber(exec: Exec, argv: Argv): Promise<number | undefined> {
+  const [digits] = /^\d+/.exec((await exec({ argv, timeoutMs: 60_000 })).stdout) ?? [];
+  return digits === undefined ? undefined : Number(digits);
+}
+
+/** Returns a size of /proc/meminfo in bytes. */
+export function readMemoryInfo(name: 'MemTotal' | 'SwapTotal' | 'Hugetlb'): number | undefined {
+  const [, kilobytes] = new RegExp(`^${name}: *(\\d+) kB$`, 'm').exec(readText('/proc/meminfo') ?? '') ?? [];
+  return kilobytes === undefined ? undefined : Number(kilobytes) * 1024;
+}
+
+/** For the service user, because root may have no access to an NFS export. */
+export const archiveRoomCall = defineNodeCall({
+  name: 'archive-room',
+  request: archiveSchema,
+  answer: z.number().optional(),
+  run: async ({ directory, isMount }, { exec }) => {
+    if (!isDirectory(directory)) return undefined;
+    const { mountPoint, freeBytes } = measureFileSystem(directory);
+    if (isMount && mountPoint !== realPath(directory)) return undefined;
+    const used = await askNumber(exec, ['du', '-sx', '-B1', '--', `${directory}/.`]);
+    return used === undefined ? undefined : freeBytes + used;
+  },
+});
+
+/** An archive that does not answer has a finding of its own. */
+function measureArchive(archive: z.infer<typeof archiveSchema>, exec: Exec): Promise<number | undefined> {
+  return callWith(exec, archiveRoomCall, archive, { user: serviceUser, seconds: 65 }).catch((error: unknown) => {
+    if (error instanceof OperationalError) return undefined;
+    throw error;
+  });
+}
+
+/** Runs on a node, as root. */
+export async function measureCapacity({ device = '', archive }: CapacityRequest, exec: Exec): Promise<Capacity> {
+  const isDevice = readOrUndefined(() => statSync(device))?.isBlockDevice() === true;
+  const [processors, deviceBytes, archiveRoom] = await Promise.all([
+    // Unlike os.availableParallelism(), nproc ignores the CPU quota of the login's control group.
+    askNumber(exec, ['nproc']),
+    isDevice ? askNumber(exec, ['blockdev', '--getsize64', device]) : undefined,
+    archive && measureArchive(archive, exec),
+  ]);
+  const systems = ['/var/lib', '/var/log'].map(measureFileSystem);
   return {
-    processors: read('processors'),
-    memory: read('MemTotal:', 1024),
-    swap: read('SwapTotal:', 1024) ?? 0,
-    hugePages: read('Hugetlb:', 1024) ?? 0,
-    systemSpace: Object.fromEntries(systems.map(([bytes, at = '']) => [at, Number(bytes)])),
-    device: read('device'),
-    archiveRoom: free === undefined || used === undefined ? undefined : free + used,
+    processors,
+    memory: readMemoryInfo('MemTotal'),
+    swap: readMemoryInfo('SwapTotal') ?? 0,
+    hugePages: readMemoryInfo('Hugetlb') ?? 0,
+    systemSpace: Object.fromEntries(systems.map(({ mountPoint, freeBytes }) => [mountPoint, freeBytes])),
+    device: deviceBytes,
+    archiveRoom,
   };
 }
+
+export const capacityCall = defineNodeCall({
+  name: 'capacity',
+  request: capacityRequestSchema,
+  answer: capacitySchema,
+  run: (request, { exec }) => measureCapacity(request, exec),
+});

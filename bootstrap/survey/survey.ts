@@ -12,7 +12,7 @@ import { usesTls, type RegionSpec } from '../../region/file/schema.ts';
 import { decodeBase64, parseScriptOutput, type ScriptOutput } from '../../lib/host/processes/script-output.ts';
 import { listFenceAgents } from '../../region/inventory/fence-devices.ts';
 import { parseFenceMetadata, type FenceMetadata } from '../../lib/pacemaker/fencing/metadata.ts';
-import { parseMemoryFacts, type MemoryFacts } from '../memory/measurement.ts';
+import type { MemoryFacts } from '../memory/measurement.ts';
 import { hasRepository } from '../../region/repository/repository.ts';
 
 /** What the survey script found on one host: distribution, installed programs, versions and locales. */
@@ -130,8 +130,8 @@ function listStorageAndLogPrograms(spec: RegionSpec): string[] {
 
 const postgresBinaryGlobs = listPackagings('*').map(({ programs }) => `${programs}/postgres`);
 
-/** Returns the shell script that surveys a host. The script changes nothing. `more`: further shell code. */
-export function formatSurveyScript(programs: readonly string[], agents: readonly string[] = [], more = ''): string {
+/** Returns the shell script that surveys a host. The script changes nothing. */
+export function formatSurveyScript(programs: readonly string[], agents: readonly string[] = []): string {
   return `${ownerShellFunctions}
 echo "name $(uname -n)"
 echo "uid $(id -u)"
@@ -176,7 +176,7 @@ done
 for agent in ${agents.join(' ')}; do
   command -v "$agent" >/dev/null && echo "agent $agent $(timeout 30 "$agent" -o metadata 2>/dev/null </dev/null | base64 -w0)"
 done
-${more}echo end
+echo end
 `;
 }
 
@@ -212,7 +212,6 @@ export function parseSurvey(result: Result): Survey {
     watchdog: answer.all('watchdog').length > 0,
     vipSupportsNodad: answer.one('vip') === 'nodad',
     postgresIds: /^\d+:\d+$/.exec(getTrimmedValue(answer, 'postgres'))?.[0],
-    memory: parseMemoryFacts(answer),
     locales: answer.all('locale'),
     masked: answer.all('masked'),
     fenceAgents: Object.fromEntries(answer.all('agent').map(parseAgentMetadata)),

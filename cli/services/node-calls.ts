@@ -71,4 +71,38 @@ export const nodeCalls: CallLoaders = new Map<string, () => Promise<AnyNodeCall>
   ['measure-data', async () => (await import('../../update/room.ts')).measureDataCall],
   ['require-room', async () => (await import('../../update/room.ts')).requireRoomCall],
   ['run-in-subscriber', async () => (await import('../../update/feeds/programs.ts')).subscriberCall],
+  ['port-test', async () => (await import('../../bootstrap/look/port-exchange.ts')).portTestCall],
+  ['scheduling-delay', async () => (await import('../../bootstrap/look/scheduling-delay.ts')).schedulingDelayCall],
+  ['setting-test', async () => (await import('../../bootstrap/look/setting-test.ts')).settingTestCall],
+  ['sizing-test', async () => (await import('../../bootstrap/look/sizing-test.ts')).sizingTestCall],
+  ['capacity', async () => (await import('../../bootstrap/survey/capacity.ts')).capacityCall],
+  ['archive-room', async () => (await import('../../bootstrap/survey/capacity.ts')).archiveRoomCall],
+  ['memory', async () => (await import('../../bootstrap/memory/measurement.ts')).memoryCall],
+  ['virtual-ip-probe', async () => (await import('../../bootstrap/look/virtual-ip-probe.ts')).virtualIpProbeCall],
+  ['probe', async () => (await import('../../bootstrap/look/probe.ts')).probeCall],
+  ['fence-probe', async () => (await import('../../bootstrap/look/fencing/device-probe.ts')).fenceProbeCall],
+  ['round-trips', async () => (await import('../../sites/bootstrap/distance/measurement.ts')).roundTripsCall],
+  [
+    'describe-instance',
+    async () => (await import('../../bootstrap/look/source/source-reader.ts')).describeInstanceCall,
+  ],
+  ['read-source', async () => (await import('../../bootstrap/look/source/source-reader.ts')).readSourceCall],
+  ['source-support', async () => (await import('../../bootstrap/look/source/source-reader.ts')).sourceSupportCall],
+  [
+    'source-placement',
+    async () => (await import('../../bootstrap/look/source/placement-reader.ts')).sourcePlacementCall,
+  ],
+  ['source-places', async () => (await import('../../bootstrap/look/source/places.ts')).placesCall],
+  [
+    'server-settings',
+    async () => (await import('../../bootstrap/setting-changes/server-reader.ts')).serverSettingsCall,
+  ],
+  [
+    'new-instance-settings',
+    async () => (await import('../../bootstrap/setting-changes/server-reader.ts')).newInstanceSettingsCall,
+  ],
+  [
+    'directory-settings',
+    async () => (await import('../../bootstrap/setting-changes/directory-reader.ts')).directorySettingsCall,
+  ],
 ]);

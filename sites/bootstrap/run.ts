@@ -96,7 +96,7 @@ async function surveyAndBootstrap(request: PairRequest, file: SitesFile, hosts: 
   // An unusable host ends the run here, because the remaining checks and the plan need the facts of every host.
   if (findings.some(showsUnusableHost)) return refuse(findings);
   const { executable, removeForeign } = request;
-  const input = { spec, passwords, certificates, executable, removeForeign };
+  const input = { spec, passwords, certificates, executable: await executable, removeForeign };
   const region = buildContextFromSurveys(input, selectUsableHosts(surveys));
   if ('code' in region) return refuse([...findings, region]);
   const context = buildPairContext(region, file);

@@ -19,8 +19,8 @@ type Demand<Seen> = Readonly<{
   settings: ServerSettings;
   /** How much of the two servers is compared. */
   depth: InventoryDepth;
-  /** Reads the old server before the upgrade. `user`: the superuser as which the client logs in. */
-  inspect: (client: Client, user: string) => Promise<Seen>;
+  /** Reads the old server before the upgrade. */
+  inspect: (client: Client) => Promise<Seen>;
 }>;
 
 /** `origins`: how many replication origins the old server has admitted. */
@@ -102,7 +102,7 @@ export async function upgradeOldData<Seen>(space: Workspace, demand: Demand<Seen
   // The old data remember which databases were closed, so that the upgrade can be repeated.
   const closed = splitLines(appendLines(`${data}/pg_cfha_closed`, facts.closed));
   await allowConnections(client, closed, true);
-  const seen = await inspect(client, installer);
+  const seen = await inspect(client);
   const source = await readInventory(client, depth);
   const common = await runSql(client, 'postgres', readCommonSettingsSql);
   await stopServer(space, server);

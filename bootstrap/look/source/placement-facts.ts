@@ -1,68 +1,45 @@
-// Parses the output of placement-script.ts. The source is not trusted, so control characters in its texts are replaced.
-import { isAddress, isLoopback } from '../../../lib/host/network/address.ts';
-import type { Result } from '../../../lib/host/processes/exec.ts';
-import type { Tablespace } from '../../../lib/postgres/data/layout.ts';
-import { decodeBase64, parseScriptOutput } from '../../../lib/host/processes/script-output.ts';
+// Where `postgres.source` keeps its data, and whether a node has these places. The source is not trusted, so control
+// characters in its texts are replaced.
+import { z } from 'zod';
+import type { RegionContext } from '../../context.ts';
+import { remarksSchema } from '../../files/source/remarks.ts';
+import { encodedStateFilesSchema } from '../../files/source/state-files.ts';
 
-/** `location` is that at the source, and `chosen` that in the region. */
-type PlacedTablespace = Tablespace & { readonly bytes: number; readonly chosen: string };
+const text = z.string().transform((value) => value.replaceAll(/\p{Cc}/gu, '?').slice(0, 1000));
 
 /**
  * A role that is connected to a database of the source, or owns it. `address`: that of its session, unless it is
  * unknown or the source's own.
  */
-export type SourceLogin = { readonly role: string; readonly database: string; readonly address: string | undefined };
+const loginSchema = z.object({ role: text, database: text, address: z.string().optional() });
+export type SourceLogin = z.infer<typeof loginSchema>;
 
-export type SourcePlacement = {
+export const sourcePlacementSchema = z.object({
   /** The size of the data directory; 0 if it is unknown. */
-  readonly bytes: number;
-  readonly tablespaces: readonly PlacedTablespace[];
+  bytes: z.number(),
+  /** `location` is that at the source, and `chosen` that in the region. */
+  tablespaces: z.array(z.object({ oid: text, bytes: z.number(), location: text, chosen: text })).readonly(),
   /** Why the source cannot be moved, each with its remedy. */
-  readonly obstacles: readonly string[];
+  obstacles: z.array(text).readonly(),
   /** For each database: the number of its tables, and the size of the server's lock table. */
-  readonly locks: readonly { readonly tables: number; readonly capacity: number; readonly database: string }[];
-  readonly logins: readonly SourceLogin[];
-  /** The whole output, with the remarks and the `may` lines of an inventory. */
-  readonly stdout: string;
-};
+  locks: z.array(z.object({ tables: z.number(), capacity: z.number(), database: text })).readonly(),
+  logins: z.array(loginSchema).readonly(),
+  remarks: remarksSchema,
+  /** The `may` lines of an inventory: what some ways of a move leave behind. */
+  losable: remarksSchema,
+  /** Only of a tar file. */
+  stateFiles: encodedStateFilesSchema,
+});
+export type SourcePlacement = z.infer<typeof sourcePlacementSchema>;
 
 /** A node's place for a directory. `at`: the mount point of its file system. */
-export type Place = { readonly canHold: boolean; readonly free: number; readonly at: string };
+export const placeSchema = z.object({ canHold: z.boolean(), free: z.number(), at: z.string() });
+export type Place = z.infer<typeof placeSchema>;
 
-const toPrintable = (text: string): string => text.replaceAll(/\p{Cc}/gu, '?').slice(0, 1000);
-const toCount = (text = ''): number => (/^\d+$/.test(text) ? Number(text) : 0);
+export type PlacedWay = 'dump' | 'clone' | 'tar' | 'in_place';
 
-export function parseSourcePlacement(result: Result): SourcePlacement {
-  const output = parseScriptOutput(result);
-  const listFields = (key: string): readonly string[][] => output.all(key).map((line) => toPrintable(line).split(' '));
-  const decode = (base64: string | undefined): string => toPrintable(decodeBase64(base64) ?? '');
-  return {
-    bytes: toCount(listFields('bytes')[0]?.[0]),
-    tablespaces: listFields('tablespace').map(([oid = '', bytes, location, chosen]) => ({
-      oid,
-      bytes: toCount(bytes),
-      location: decode(location),
-      chosen: decode(chosen),
-    })),
-    obstacles: output.all('obstacle').map(toPrintable),
-    locks: listFields('locks').map(([tables, capacity, ...name]) => ({
-      tables: toCount(tables),
-      capacity: toCount(capacity),
-      database: name.join(' '),
-    })),
-    logins: listFields('login').map(([role, database, address = '']) => ({
-      role: decode(role),
-      database: decode(database),
-      address: isAddress(address) && !isLoopback(address) ? address : undefined,
-    })),
-    stdout: result.stdout,
-  };
-}
-
-/** Returns the place of the data directory, followed by those of the tablespaces. */
-export function parsePlaces(result: Result): readonly Place[] {
-  return parseScriptOutput(result)
-    .all('place')
-    .map((line) => line.split(' '))
-    .map(([can, free, ...at]) => ({ canHold: can === 'yes', free: toCount(free), at: at.join(' ') }));
+/** Returns the key of `postgres.source`; undefined for a source whose places are not read. */
+export function findPlacedWay({ spec }: Pick<RegionContext, 'spec'>): PlacedWay | undefined {
+  const { source = {} } = spec.postgres;
+  return (['dump', 'clone', 'tar', 'in_place'] as const).find((way) => Boolean(source[way]));
 }

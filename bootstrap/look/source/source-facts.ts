@@ -1,11 +1,8 @@
-// Parses the output of the scripts that inspect `postgres.source`, the existing database that a new region takes over.
-// The source server is not trusted, so the parser validates every answer and replaces control characters in names and
-// errors.
+// What the preflight knows about `postgres.source`, the existing database that a new region takes over. The source
+// server is not trusted, so every answer is validated, and control characters in names and errors are replaced.
 import * as z from 'zod';
-import type { Result } from '../../../lib/host/processes/exec.ts';
 import { parseJson } from '../../../lib/json.ts';
-import { parseConfigText } from '../../../lib/postgres/settings/config-text.ts';
-import { decodeBase64, parseScriptOutput } from '../../../lib/host/processes/script-output.ts';
+import { recordOf } from '../../../lib/record-schema.ts';
 
 const toPrintable = (value: string): string => value.replaceAll(/\p{Cc}/gu, '?');
 const text = z.string().transform(toPrintable);
@@ -43,51 +40,48 @@ const settingAnswerSchema = z.object({ name: z.string(), value: z.string() });
 
 export type SourceDatabase = z.infer<typeof databaseAnswerSchema>;
 
-export type SourceFacts = {
-  readonly databases: readonly SourceDatabase[];
+export const sourceFactsSchema = z.object({
+  databases: z.array(databaseAnswerSchema).readonly(),
   /** Why a database, or the whole server, returned no answer. */
-  readonly errors: readonly string[];
+  errors: z.array(text).readonly(),
   /** The extensions of all databases. */
-  readonly extensions: readonly string[];
+  extensions: z.array(text).readonly(),
   /** The settings of the configuration files, by their names in lower case. */
-  readonly settings: Readonly<Record<string, string>>;
-  /** The version of glibc on the node that ran the script; empty if that version is unknown. */
-  readonly glibc: string;
-};
+  settings: recordOf(z.string()),
+  /** The version of glibc on the node that has asked; empty if that version is unknown. */
+  glibc: text,
+});
+export type SourceFacts = z.infer<typeof sourceFactsSchema>;
 
 /** The source's extensions that a node lacks, and all locales that the node has. */
-export type NodeSourceSupport = { readonly missingExtensions: readonly string[]; readonly locales: readonly string[] };
+export const nodeSourceSupportSchema = z.object({
+  missingExtensions: z.array(z.string()).readonly(),
+  locales: z.array(z.string()).readonly(),
+});
+export type NodeSourceSupport = z.infer<typeof nodeSourceSupportSchema>;
 
 /** Returns the lines of an answer that are JSON of this shape. Other lines are warnings or errors of the server. */
-function parseRows<T>(shape: z.ZodType<T>, answer: string): readonly T[] {
+export function parseRows<T>(shape: z.ZodType<T>, answer = ''): readonly T[] {
   return answer.split('\n').flatMap((line) => shape.safeParse(parseJson(line)).data ?? []);
 }
 
-export function parseSourceFacts(result: Result): SourceFacts {
-  const output = parseScriptOutput(result);
-  const decode = (base64: string | undefined) => decodeBase64(base64) ?? '';
-  const answers = output
-    .all('database')
-    .map((one) => ({ raw: decode(one), rows: parseRows(databaseAnswerSchema, decode(one)) }));
-  const databases = answers.flatMap(({ rows }) => rows);
-  const settings = [
-    ...parseRows(settingAnswerSchema, decode(output.one('settings'))),
-    ...parseConfigText(decode(output.one('files'))),
-  ];
-  const extensions = [...databases.flatMap((one) => one.extensions), ...output.all('extension').map(toPrintable)];
+/** `answers`: for each database, its description or an error. */
+export function parseDatabases(answers: readonly string[], glibc = ''): SourceFacts {
+  const parsed = answers.map((raw) => ({ raw, rows: parseRows(databaseAnswerSchema, raw) }));
+  const databases = parsed.flatMap(({ rows }) => rows);
   return {
     databases,
-    errors: answers.filter(({ rows }) => rows.length === 0).map(({ raw }) => summarizeAnswer(raw)),
-    extensions: [...new Set(extensions)],
-    settings: Object.fromEntries(settings.map(({ name, value }) => [toPrintable(name).toLowerCase(), value])),
-    glibc: toPrintable(output.one('glibc') ?? ''),
+    errors: parsed.filter(({ rows }) => rows.length === 0).map(({ raw }) => summarizeAnswer(raw)),
+    extensions: [...new Set(databases.flatMap((one) => one.extensions))],
+    settings: {},
+    glibc,
   };
 }
 
+export const parseSettings = (answer: string): SourceFacts['settings'] =>
+  Object.fromEntries(
+    parseRows(settingAnswerSchema, answer).map(({ name, value }) => [toPrintable(name).toLowerCase(), value]),
+  );
+
 const summarizeAnswer = (answer: string): string =>
   toPrintable(answer.split('\n')[0] ?? '').slice(0, 300) || 'the server returned no answer';
-
-export function parseNodeSourceSupport(result: Result): NodeSourceSupport {
-  const output = parseScriptOutput(result);
-  return { missingExtensions: output.all('no-extension'), locales: output.all('locale') };
-}

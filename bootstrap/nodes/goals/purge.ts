@@ -1,6 +1,5 @@
 // Makes Pacemaker's controllers forget a node. A controller that remembers a node puts it back into the CIB at the next
 // change of the membership. A new node with the same id or name then cannot join.
-import { runPythonArgv } from '../../look/port-test.ts';
 import type { Command } from '../../plan/goal.ts';
 import { listNodeNames } from '../../plan/goals/nodes.ts';
 import type { StepContext } from './step.ts';
@@ -38,6 +37,12 @@ if is_known():
         wait()
     remove()
 `;
+
+/**
+ * Runs a Python program from standard input. Every node has Python, because pcs needs it; on EL 8 Python may be in
+ * /usr/libexec.
+ */
+const runPythonArgv = ['sh', '-c', 'exec "$(command -v python3 || echo /usr/libexec/platform-python)" -'] as const;
 
 export function listPurgeCommands({ node, others }: StepContext): Command[] {
   const input = formatPurgeProgram(node);

@@ -5,7 +5,7 @@ import type { RegionContext } from '../../context.ts';
 import { getHostFacts, type Facts, type HostFacts, type MountPointFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
 import { buildLabelCall, findLabelType } from '../../files/selinux.ts';
-import { formatCapacityScript, parseCapacity } from '../../survey/capacity.ts';
+import { buildCapacityRequest, capacityCall } from '../../survey/capacity.ts';
 import { listArchiveSpaceFindings } from '../../preflight/findings/sizing.ts';
 import { routesUnit } from '../../../region/inventory/paths.ts';
 import { findArchiveMount, findSiteMount, type Mount } from '../../../region/inventory/mounts.ts';
@@ -18,7 +18,7 @@ import {
   listProblemsOnNodes,
   listNodeNames,
 } from './nodes.ts';
-import { buildGoalCall } from '../../../lib/host/node-calls/call.ts';
+import { buildGoalCall, parseCallAnswer } from '../../../lib/host/node-calls/call.ts';
 import { serviceUser } from '../../files/data-directory.ts';
 import { formatDiskCall } from '../../storage/block-device.ts';
 import { mountCall, ownMountPointCall } from '../../storage/mount-point.ts';
@@ -92,9 +92,8 @@ function listArchiveSpaceCheckCommands({ spec, layout: { first } }: RegionContex
     {
       on: first.name,
       summary: 'compare the capacity of the WAL archive with postgres.archive.space',
-      run: ['sh', '-s'],
-      input: formatCapacityScript(spec),
-      readNotes: (result) => listArchiveSpaceFindings(spec, first.name, parseCapacity(result)),
+      ...buildGoalCall(capacityCall, buildCapacityRequest(spec)),
+      readNotes: (result) => listArchiveSpaceFindings(spec, first.name, parseCallAnswer(capacityCall, result)),
     },
   ];
 }

@@ -62,7 +62,11 @@ export function listNewVirtualIps(spec: RegionSpec, facts: Facts): readonly stri
 /**
  * Returns a finding for each of these virtual IPs that another host uses, or that is in none of this host's networks.
  */
-export function listVirtualIpFindings(host: string, addresses: readonly string[], probe: HostProbe): Message[] {
+export function listVirtualIpFindings(
+  host: string,
+  addresses: readonly string[],
+  probe: Pick<HostProbe, 'vipsUsed' | 'vipsOnLink'>,
+): Message[] {
   return [
     ...addresses
       .filter((one) => probe.vipsUsed.includes(one))

@@ -1,23 +1,30 @@
 // Tests whether a TCP port accepts connections.
 import { connect } from 'node:net';
 
-type Target = { readonly host: string; readonly port: number };
+type Target = { readonly host: string; readonly port: number; readonly localAddress?: string };
 type PortAnswer = 'open' | 'refused' | 'silent';
 
 export async function canConnect(target: Target, timeoutMs: number): Promise<boolean> {
   return (await probePort(target, timeoutMs)) === 'open';
 }
 
-/** Returns how a port answers within `timeoutMs`. The probe sends no data. */
-export function probePort({ host, port }: Target, timeoutMs: number): Promise<PortAnswer> {
+/**
+ * Returns how a port answers within `timeoutMs`. The probe sends no data. `unreachable`: the answer after any other
+ * error than a closed port, such as the rejection by a firewall.
+ */
+export function probePort(
+  { host, port, localAddress }: Target,
+  timeoutMs: number,
+  unreachable: PortAnswer = 'silent',
+): Promise<PortAnswer> {
   return new Promise((resolve) => {
-    const socket = connect({ host, port });
+    const socket = connect({ host, port, localAddress });
     const end = (answer: PortAnswer): void => {
       socket.destroy();
       resolve(answer);
     };
     socket.setTimeout(timeoutMs, () => end('silent'));
-    socket.on('error', ({ code }: NodeJS.ErrnoException) => end(code === 'ECONNREFUSED' ? 'refused' : 'silent'));
+    socket.on('error', ({ code }: NodeJS.ErrnoException) => end(code === 'ECONNREFUSED' ? 'refused' : unreachable));
     socket.on('connect', () => end('open'));
   });
 }

@@ -5,6 +5,3 @@
  * limit.
  */
 export const tryPortCommand = `bash -c 'exec 3<>"/dev/tcp/$1/$2"' try`;
-
-/** The same, and its last line on standard error has the seconds that the attempt took. */
-export const timePortCommand = `bash -c 'TIMEFORMAT=%3R; time { true 3<>"/dev/tcp/$1/$2"; }' try`;

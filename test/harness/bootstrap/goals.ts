@@ -1,6 +1,7 @@
 // The parts of cfha bootstrap that bring a database, played on this host.
 import { inspectSource } from '../../../bootstrap/look/preflight-scripts.ts';
-import { formatProbeScript, parseProbeOutput } from '../../../bootstrap/look/probe.ts';
+import { buildProbeRequest, probeCall } from '../../../bootstrap/look/probe.ts';
+import { callWith } from '../../../lib/host/node-calls/call.ts';
 import type { Command } from '../../../bootstrap/plan/goal.ts';
 import { buildInstanceInitialisedGoal } from '../../../bootstrap/plan/goals/data/first-instance.ts';
 import { startServerArgv } from '../../../bootstrap/plan/goals/data/standby-data.ts';
@@ -44,8 +45,10 @@ export async function startRegion({ to }: Move, source: Source): Promise<void> {
 
 /** Returns why the preflight refuses the source; undefined if it does not. */
 export async function refusal({ to }: Move, source: Source): Promise<string | undefined> {
-  const script = formatProbeScript(contextOf(to, { source }));
-  return parseProbeOutput(await localExec({ argv: ['sh', '-s'], input: script, timeoutMs: 300_000 })).source;
+  const context = contextOf(to, { source });
+  // The addresses of the virtual IP and of the fence device are invented.
+  const request = { ...buildProbeRequest(context, context.layout.first.name), vips: [], fencing: [] };
+  return (await callWith(localExec, probeCall, request, { seconds: 300 })).source;
 }
 
 /** Returns the findings of the preflight about the content of the source. */

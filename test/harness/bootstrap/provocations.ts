@@ -247,10 +247,7 @@ const networks: readonly Provocation[] = [
     code: 'SCHEDULING_DELAYED',
     by: 'a program that stands still for a second',
     says: 'db2: a process waited … ms for a processor, more than the 200 ms that a token timeout of 1000 ms allows: the node could be fenced although it is healthy',
-    there: before(
-      'python3',
-      'cat >/run/program; /usr/bin/python3 /run/program & sleep 1; kill -STOP $!; sleep 1; kill -CONT $!; wait $!',
-    ),
+    there: before('chrt', '(sleep 1; kill -STOP $PPID; sleep 1; kill -CONT $PPID) >/dev/null 2>&1 &'),
     file: [['failover: normal', 'failover: fast']],
   },
   {
@@ -293,9 +290,12 @@ const disks: readonly Provocation[] = [
   { code: 'SPACE_SHORT', by: '16 MB', says: 'db2: /var/lib/postgresql has 16 MB free, but the data need 2 GB' },
   {
     code: 'PORTS_UNTRIED',
-    by: 'a Python that fails',
-    says: 'db2: the test of the ports between the nodes failed: no Python',
-    there: before('python3', 'echo no Python >&2; exit 1'),
+    by: 'a test that does not start',
+    says: 'db2: the test of the ports between the nodes failed: no test',
+    there: before(
+      'flock',
+      'case "$*" in *"node-call port-test") echo no test >&2; exit 1 ;; esac; exec /usr/bin/flock "$@"',
+    ),
   },
 ];
 
@@ -315,9 +315,12 @@ const mounts: readonly Provocation[] = [
   },
   {
     code: 'DATA_ON_NETWORK',
-    by: 'df says nfs4',
+    by: 'the probe says nfs4',
     says: 'db2: /var/lib/postgresql…, the location of the data, is on a network file system (nfs4)',
-    there: before('df', 'echo 99999999999 nfs4'),
+    there: before(
+      'flock',
+      'case "$*" in *"node-call probe") /usr/bin/flock "$@" | sed -E "s/(.kind.:.)[a-z0-9]*/\\1nfs4/" ;; *) exec /usr/bin/flock "$@" ;; esac',
+    ),
   },
 ];
 

@@ -1,7 +1,7 @@
 import { appendFileSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildRegionContext } from '../../../bootstrap/context.ts';
-import { formatSettingTest, parseSettingCheck } from '../../../bootstrap/look/setting-test.ts';
+import { buildSettingTest, checkSettings } from '../../../bootstrap/look/setting-test.ts';
 import { localExec } from '../../../lib/host/processes/local.ts';
 import { createVerifier } from '../../../lib/postgres/sql/password-verifier.ts';
 import { asClient, asSuperuser, contextOf, create, drift, reach, type Server } from '../../harness/bootstrap/server.ts';
@@ -176,8 +176,7 @@ async function onlyDifferences(server: Server): Promise<void> {
 
 async function missingTlsFile(server: Server): Promise<void> {
   const settings = { ssl_cert_file: '/etc/passwd', ssl_key_file: '/no such/key', ssl_crl_file: '' };
-  const input = formatSettingTest(contextOf(server, { settings }));
-  const { refused } = parseSettingCheck(await localExec({ argv: ['sh', '-s'], input }));
+  const { refused } = await checkSettings(buildSettingTest(contextOf(server, { settings })), localExec);
   expectEqual(
     refused.map(({ name }) => name),
     ['ssl_key_file'],

@@ -5,7 +5,11 @@ import { reachGoals } from '../../../bootstrap/apply/goal-loop.ts';
 import { listPortOpenings } from '../../../bootstrap/files/network/port-openings.ts';
 import { listRouteFiles } from '../../../bootstrap/files/network/routes.ts';
 import { listFenceDevices } from '../../../region/inventory/fence-devices.ts';
-import { formatPortTest, buildFirstRingTest } from '../../../bootstrap/look/port-test.ts';
+import { portTestCall } from '../../../bootstrap/look/port-exchange.ts';
+import { buildFirstRingTest } from '../../../bootstrap/look/port-test.ts';
+import { buildCallCommand, parseCallAnswer } from '../../../lib/host/node-calls/call.ts';
+import { localExec } from '../../../lib/host/processes/local.ts';
+import { asRoot } from '../skipping.ts';
 import { buildDesiredConfiguration } from '../../../bootstrap/plan/cib/desired-configuration.ts';
 import { findPrimary } from '../../../bootstrap/plan/goals/region.ts';
 import { listGoals } from '../../../bootstrap/plan/plan.ts';
@@ -91,9 +95,12 @@ describe('a region with IPv6 addresses alone', () => {
     expect(listFenceDevices(aSpec())[0]?.options['ip']).toBe('10.77.0.1');
   });
 
-  it('tests its ports with sockets of that family', () => {
-    const program = formatPortTest(buildFirstRingTest(six), 'db1', { token: 'x', seconds: 1 });
-    expect(program).toMatch(/^own = "fd00:77::11"\nothers = \["fd00:77::12"\]/);
+  asRoot.it('tests its ports with sockets of that family', async () => {
+    const request = { rings: [buildFirstRingTest(six)], name: 'db1', token: 'x', seconds: 0 };
+    const { argv, input } = buildCallCommand(portTestCall, request);
+    const network = 'ip link set lo up; for n in 11 12; do ip address add "fd00:77::$n" dev lo nodad; done; exec "$@"';
+    const result = await localExec({ argv: ['unshare', '--net', 'sh', '-ec', network, 'sh', ...argv], input });
+    expect(parseCallAnswer(portTestCall, result).map(({ state }) => state)).toEqual(['refused', 'refused', 'refused']);
   });
 
   it('has routes of either family', () => {

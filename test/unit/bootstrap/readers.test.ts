@@ -2,7 +2,6 @@ import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { parseScriptOutput } from '../../../lib/host/processes/script-output.ts';
 import { formatServerFactsSql } from '../../../bootstrap/look/server-facts-sql.ts';
-import { formatProbeScript, parseProbeOutput } from '../../../bootstrap/look/probe.ts';
 import { parseSurvey, formatSurveyScript } from '../../../bootstrap/survey/survey.ts';
 import { OperationalError, type Result } from '../../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
@@ -13,7 +12,6 @@ import { buildCallCommand } from '../../../lib/host/node-calls/call.ts';
 import { parseLook } from '../../harness/bootstrap/look.ts';
 
 const printed = (stdout: string, code = 0): Result => ({ code, stdout, stderr: '' });
-const base64 = (text: string) => Buffer.from(text).toString('base64');
 
 const survey =
   'name DB1\nuid 0\nmachine x86_64\nfamily debian\nprogram pcs\nserver 15 15.14 /usr/lib/postgresql/15/bin\n' +
@@ -145,48 +143,6 @@ describe('a look', () => {
     expect(formatServerFactsSql(aSpec())).toContain(
       "IN ('replicator', 'cloudforms', 'cfha_health', 'constructor', '__proto__')",
     );
-  });
-});
-
-describe('a probe', () => {
-  it('is read', () => {
-    const list = base64('dc1-db1-vm,4201\ndc1-db2-vm,4202\n');
-    expect(
-      parseProbeOutput(
-        printed(
-          `used 10.77.0.100\nlink 10.77.0.100\nroom 2048 ext4 ro /var/lib\nfence 1 a db1 ${base64('DB 1')}  ${list} 3\nclosed 5403\nend\n`,
-        ),
-      ),
-    ).toEqual({
-      vipsUsed: ['10.77.0.100'],
-      vipsOnLink: ['10.77.0.100'],
-      portUsed: false,
-      space: { free: 2048, kind: 'ext4', readOnly: true, at: '/var/lib' },
-      source: undefined,
-      fencing: [
-        {
-          device: 'a',
-          node: 'db1',
-          plug: 'DB 1',
-          code: 1,
-          output: '',
-          listed: ['dc1-db1-vm', 'dc1-db2-vm'],
-          seconds: 3,
-        },
-      ],
-      quorumClosed: ['5403'],
-      starters: [],
-    });
-  });
-
-  it('runs on this host and finds the room for a directory that is not there yet', async () => {
-    const context = aContext(aSpec({ postgres: { ...aSpec().postgres, data: '/no/such/data' } }));
-    const input = `timeout() { return 1; }\n${formatProbeScript(context)}`; // keeps an installed fence agent from running
-    const result = await createSpawnExec()({ argv: ['sh', '-s'], input });
-    const { space: room, fencing } = parseProbeOutput(result);
-    expect(room).toMatchObject({ at: '/', readOnly: false });
-    expect(room.free).toBeGreaterThan(0);
-    expect(fencing).toMatchObject([{ device: 'fencing', node: 'db1' }]);
   });
 });
 

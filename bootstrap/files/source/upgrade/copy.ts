@@ -20,15 +20,15 @@ import { defineNodeCall } from '../../../../lib/host/node-calls/call.ts';
 import { OperationalError } from '../../../../lib/host/processes/exec.ts';
 import { listTablespaceLinks, listVersionDirectories, readVersion } from '../../../../node/data/places.ts';
 import { listWal } from '../../../../node/data/wal-volume.ts';
-import { describeDatabasesArgv } from '../../../look/source/source-script.ts';
-import { expectSuccess, runProgram, tryProgram } from '../programs.ts';
+import { sourceFactsSchema } from '../../../look/source/source-facts.ts';
+import { describeDatabases } from '../../../look/source/source-reader.ts';
+import { runProgram, tryProgram } from '../programs.ts';
 import { remarksSchema, type Remark } from '../remarks.ts';
 import { withRoom } from '../room.ts';
 import { destinationSchema, stageLocation } from '../tablespaces.ts';
 import { upgradeOldData } from '../upgrade.ts';
 import { upgradeSchema } from './new-server.ts';
 import { findOldDatabase, readControlValue, upgradeSourceSchema } from './old-database.ts';
-import { workPort } from './servers.ts';
 import { innerName, withWorkspace } from './workspace.ts';
 
 /** Returns the directory within the unfinished instance that holds the copy of the source. */
@@ -89,19 +89,14 @@ export const copyOldDataCall = defineNodeCall({
 export const upgradeCopyCall = defineNodeCall({
   name: 'upgrade-copy',
   request: upgradeSchema.extend({ building: z.string() }),
-  answer: z.object({ remarks: remarksSchema, seen: z.string() }),
+  answer: z.object({ remarks: remarksSchema, seen: sourceFactsSchema }),
   run: ({ source, bindir, settings, building }, { exec }) => {
     const copy = { data: locateCopy(building), programs: source.programs, config: source.data };
     return withWorkspace(exec, { source: copy, bindir, access: 'write' }, (space) =>
       upgradeOldData(space, {
         settings,
         depth: 'count',
-        inspect: async (_, user) =>
-          expectSuccess(
-            await space.run(describeDatabasesArgv(bindir), {
-              env: { PGHOST: space.work, PGPORT: workPort, PGUSER: user },
-            }),
-          ),
+        inspect: (client) => describeDatabases(client),
       }),
     );
   },

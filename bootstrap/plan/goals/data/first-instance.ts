@@ -1,12 +1,11 @@
 // The goal that the first node has a PostgreSQL instance. The instance is created by initdb, or comes from
 // `postgres.source`.
-import { buildGoalCall } from '../../../../lib/host/node-calls/call.ts';
+import { buildGoalCall, parseCallAnswer } from '../../../../lib/host/node-calls/call.ts';
 import type { RegionContext } from '../../../context.ts';
 import { buildSettingsEdit, serviceUser } from '../../../files/data-directory.ts';
 import { getHostFacts, type HostFacts } from '../../../look/facts.ts';
 import type { Command, Goal } from '../../goal.ts';
-import { parseSourceFacts } from '../../../look/source/source-facts.ts';
-import { describeDatabasesArgv } from '../../../look/source/source-script.ts';
+import { describeInstanceCall } from '../../../look/source/source-reader.ts';
 import { listCollationFindings } from '../../../preflight/findings/source/collations.ts';
 import { listUnreadableSourceNotes } from '../../../preflight/findings/source/source.ts';
 import { writeFileCommand } from '../nodes.ts';
@@ -20,6 +19,7 @@ import {
 } from './standby-data.ts';
 import { addNewOwnerRights, findOwnerSuperuserKey, formatRolesAndDatabasesSql } from '../../../files/roles.ts';
 import { findSourceLocation } from '../../../../region/file/schema.ts';
+import type { PrivateServer } from '../../../files/source/clients.ts';
 import { analyzeCall } from '../../../files/source/statistics.ts';
 import { restoreFileCall } from '../../../files/source/dump-file.ts';
 import { buildCarrySettingsCommand, buildCopyCommands, buildMoveCall } from './source-copies.ts';
@@ -48,15 +48,14 @@ function buildIncludeCommand({ layout }: RegionContext, data: string): Command {
   return { on: layout.first.name, summary, ...buildSettingsEdit(includeSettingsCall, { data }) };
 }
 
-/**
- * Wraps a command that prints the collations of all databases. From that output, bootstrap reports the indexes that may
- * need a rebuild.
- */
-function buildCollationCommand(context: RegionContext, summary: string, run: Command['run']): Command {
+/** Returns the command that reads the collations of all databases, and reports the indexes that may need a rebuild. */
+function buildCollationCommand(context: RegionContext, server: PrivateServer): Command {
   return {
-    ...buildFirstNodeCommand(context, summary, asServiceUserArgv(...run)),
+    on: context.layout.first.name,
+    summary: 'compare the versions of the collations',
+    ...buildGoalCall(describeInstanceCall, { server, version: context.layout.version }, serviceUser),
     readNotes: (result) => {
-      const source = parseSourceFacts(result);
+      const source = parseCallAnswer(describeInstanceCall, result);
       return [...listUnreadableSourceNotes(source), ...listCollationFindings(context, source)];
     },
   };
@@ -215,8 +214,7 @@ function listSourceCommands(context: RegionContext, data: string): SourceCommand
     return { before: [], after: [{ on, summary: `restore ${source.dump_file}`, ...restore }, analyze] };
   }
   if (source.upgrade === undefined) {
-    const argv = describeDatabasesArgv(layout.bindir, { data, port, version: layout.version });
-    const collations = buildCollationCommand(context, 'compare the versions of the collations', argv);
+    const collations = buildCollationCommand(context, server);
     return { before: [...buildCopyCommands(context).load, collations], after: [] };
   }
   return { before: [analyze], after: [] };

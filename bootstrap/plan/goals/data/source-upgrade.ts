@@ -6,7 +6,6 @@ import { serviceUser } from '../../../files/data-directory.ts';
 import { checkUpgradeCall } from '../../../files/source/upgrade/check.ts';
 import { copyOldDataCall, unpackUpgradeCall, upgradeCopyCall } from '../../../files/source/upgrade/copy.ts';
 import type { UpgradeSource } from '../../../files/source/upgrade/old-database.ts';
-import { parseSourceFacts } from '../../../look/source/source-facts.ts';
 import { listCollationFindings } from '../../../preflight/findings/source/collations.ts';
 import { listRemarkNotes } from '../../../preflight/findings/source/move-notes.ts';
 import { listUnreadableSourceNotes } from '../../../preflight/findings/source/source.ts';
@@ -37,8 +36,7 @@ export function listUpgradeCommands(context: RegionContext, key: UpgradeKey): re
       summary: 'upgrade the copy, and compare the result with it',
       ...buildGoalCall(upgradeCopyCall, { ...upgrade, building }),
       readNotes: (result) => {
-        const { remarks, seen } = parseCallAnswer(upgradeCopyCall, result);
-        const facts = parseSourceFacts({ ...result, stdout: seen });
+        const { remarks, seen: facts } = parseCallAnswer(upgradeCopyCall, result);
         return [
           ...listUnreadableSourceNotes(facts),
           ...listCollationFindings(context, facts),

@@ -4,14 +4,18 @@ import { getOwn } from '../../../../lib/own-property.ts';
 import { findInnerTablespace } from '../../../../lib/postgres/data/layout.ts';
 import { formatSize } from '../../../../lib/units/size.ts';
 import type { RegionContext } from '../../../context.ts';
-import type { Place, SourcePlacement } from '../../../look/source/placement-facts.ts';
-import { findPlacedWay, type PlacedWay } from '../../../look/source/placement-script.ts';
+import {
+  findPlacedWay,
+  type Place,
+  type PlacedWay,
+  type SourcePlacement,
+} from '../../../look/source/placement-facts.ts';
 import type { Message } from '../../../../region/messages.ts';
 import { findSourceLocation } from '../../../../region/file/schema.ts';
 import { listRefusedLoginNotes } from './logins.ts';
-import { listMoveNotes } from './move-notes.ts';
+import { listRemarkNotes } from './move-notes.ts';
 
-/** `places`: for each node, the result of `parsePlaces`. */
+/** `places`: for each node, the result of `measurePlaces`. */
 export type PlacementInspection = {
   readonly source: SourcePlacement;
   readonly places: Readonly<Record<string, readonly Place[]>>;
@@ -40,9 +44,7 @@ export function listPlacementFindings(context: RegionContext, { source, places }
   // A dump can do without tablespaces, as dump.ts does if the first node has no place for one.
   const isFlat = way === 'dump' && getOwn(places, first.name)?.some(({ canHold }) => !canHold) === true;
   const lost = [...lostKinds[way], ...(isFlat ? ['tablespace'] : [])];
-  const stdout = source.stdout.replaceAll(/^may\t([^\t\n]*)\t([^\t\n]*)\t.*/gm, (_, kind: string, name: string) =>
-    lost.includes(kind) ? `remark lost ${kind}\t${name}` : '',
-  );
+  const left = source.losable.flatMap(({ kind, name }) => (lost.includes(kind) ? { kind: `lost ${kind}`, name } : []));
   const what = findSourceLocation(context.spec.postgres.source ?? {}) ?? data;
   // An in_place source is on the first node already.
   const receivers = Object.entries(places).filter(([host]) => way !== 'in_place' || host !== first.name);
@@ -55,7 +57,7 @@ export function listPlacementFindings(context: RegionContext, { source, places }
     ),
     ...(way === 'dump' ? listLockFindings(source) : []),
     ...listRefusedLoginNotes(context.spec, source.logins),
-    ...listMoveNotes({ stdout }),
+    ...listRemarkNotes([...source.remarks, ...left]),
   ];
 }
 

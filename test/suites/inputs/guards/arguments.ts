@@ -2,11 +2,13 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { moveSecretsToInput } from '../../../../bootstrap/apply/secret-parameters.ts';
-import { formatSettingTest } from '../../../../bootstrap/look/setting-test.ts';
+import { buildSettingTest, settingTestCall } from '../../../../bootstrap/look/setting-test.ts';
+import { buildCallCommand } from '../../../../lib/host/node-calls/call.ts';
+import { resolveOwnCall } from '../../../../lib/host/node-calls/own-program.ts';
 import { ownerShellFunctions } from '../../../../lib/host/files/owner-script.ts';
 import type { Exec } from '../../../../lib/host/processes/exec.ts';
 import { localExec } from '../../../../lib/host/processes/local.ts';
-import { formatAssignments, formatCommandLine } from '../../../../lib/host/processes/shell.ts';
+import { buildEnvArgv, formatAssignments, formatCommandLine, quoted } from '../../../../lib/host/processes/shell.ts';
 import { parseCibConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
 import type { CibFacts } from '../../../../status/facts/cib-facts.ts';
 import { collectNodeFiles } from '../../../../report/node-files.ts';
@@ -107,7 +109,9 @@ async function testScripts(server: Server): Promise<void> {
   await traceScript(server, await listReportCommands(cib));
   const restored = await traceScript(server, createWalRestoreTestScript(cib, 'TOKEN=canary printenv TOKEN >%p', 'WAL'));
   expectEqual(restored, 'restored WAL yes\nend\n', 'the test of restore_command');
-  await traceScript(server, formatSettingTest(contextOf(server, { settings: { 'app.jwt_secret': 'canary' } })));
+  const test = buildSettingTest(contextOf(server, { settings: { 'app.jwt_secret': 'canary' } }));
+  const call = resolveOwnCall(buildCallCommand(settingTestCall, test));
+  await traceScript(server, `printf %s ${quoted(call.input)} | ${formatCommandLine(buildEnvArgv(call))}`);
 }
 
 const testPcs = (): Promise<void> =>

@@ -1,7 +1,7 @@
 // The real fence agents, called as the preflight, verify and the watcher call them. The vCenter is simulated.
 import assert from 'node:assert/strict';
 import { parseScriptOutput, type ScriptOutput } from '../../../../lib/host/processes/script-output.ts';
-import { formatFenceProbe, parseFenceAnswers } from '../../../../bootstrap/look/fencing/device-probe.ts';
+import { buildFenceProbe, probeFenceDevices } from '../../../../bootstrap/look/fencing/device-probe.ts';
 import {
   listDeviceAnswerFindings,
   listFenceDeviceFindings,
@@ -49,7 +49,8 @@ const runScript = async (release: Release, shell: string, script: string): Promi
 async function probe(release: Release, fencing: object, password: string): Promise<readonly string[]> {
   const usual = aContext(aSpec({ fencing: { ...aFile.fencing, agent: 'fence_vmware_rest', options, ...fencing } }));
   const context = { ...usual, passwords: { ...usual.passwords, fencing: { fencing: password } } };
-  const answers = parseFenceAnswers(await runScript(release, 'bash', formatFenceProbe(context)));
+  const exec: Exec = ({ argv, input = '' }) => release.run(argv, { input });
+  const answers = await probeFenceDevices(buildFenceProbe(context), exec);
   assert.notEqual(answers.length, 0);
   return listDeviceAnswerFindings(context, 'db1', answers).map(({ code }) => code);
 }

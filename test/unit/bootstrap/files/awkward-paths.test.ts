@@ -2,11 +2,6 @@
 // path of this test.
 import { expect, it } from '@jest/globals';
 import type { RegionContext } from '../../../../bootstrap/context.ts';
-import { formatCapacityScript } from '../../../../bootstrap/survey/capacity.ts';
-import { formatProbeScript } from '../../../../bootstrap/look/probe.ts';
-import { formatSettingTest } from '../../../../bootstrap/look/setting-test.ts';
-import { formatSourceScript } from '../../../../bootstrap/look/source/source-script.ts';
-import { formatPlacementScript } from '../../../../bootstrap/look/source/placement-script.ts';
 import type { Goal } from '../../../../bootstrap/plan/goal.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { parseJson } from '../../../../lib/json.ts';
@@ -40,13 +35,7 @@ function listCommandTexts<F>(goals: readonly Goal<F>[], facts: F): string[] {
 }
 
 function listScripts(context: RegionContext): string[] {
-  return [
-    JSON.stringify(buildLookRequest(context.spec, context.layout)),
-    formatCapacityScript(context.spec),
-    ...[formatProbeScript, formatSettingTest, formatSourceScript, formatPlacementScript].map((format) =>
-      format(context),
-    ),
-  ];
+  return [JSON.stringify(buildLookRequest(context.spec, context.layout))];
 }
 
 const server = { address: '10.77.0.50', user: 'mover', password: { env: 'PASSWORD' } };

@@ -1,11 +1,7 @@
 import { createServer } from 'node:net';
 import { describe, expect, it } from '@jest/globals';
-import {
-  runPythonArgv,
-  buildFirstRingTest,
-  formatPortTest,
-  parsePortResults,
-} from '../../../../bootstrap/look/port-test.ts';
+import { portTestCall } from '../../../../bootstrap/look/port-exchange.ts';
+import { buildFirstRingTest, buildSecondRingTest } from '../../../../bootstrap/look/port-test.ts';
 import { testPorts } from '../../../../bootstrap/look/preflight-scripts.ts';
 import { buildTestedFirewallGoal } from '../../../../bootstrap/plan/goals/firewall.ts';
 import { localExec } from '../../../../lib/host/processes/local.ts';
@@ -25,10 +21,11 @@ async function tried(seconds: number, nodes: readonly string[]) {
   const both = ['db1', 'db2'].map((name, i) => ({ name, address: `127.77.0.${i + 1}` }));
   const postgres = { ...aSpec().postgres, port: await freePort() };
   const ring = buildFirstRingTest({ nodes: both, postgres });
-  const one = async (name: string) => {
-    const input = formatPortTest(ring, name, { token: 'this-run', seconds });
-    return parsePortResults(ring, await localExec({ argv: runPythonArgv, input }));
-  };
+  const one = async (name: string) =>
+    portTestCall.run(
+      { rings: [ring, buildSecondRingTest(both)], name, token: 'this-run', seconds },
+      { exec: localExec, say: () => undefined },
+    );
   return Promise.all(nodes.map(one));
 }
 
@@ -36,13 +33,13 @@ describe('the ports between two nodes', () => {
   it('that both listen at are open', async () => {
     const [db1 = [], db2 = []] = await tried(20, ['db1', 'db2']);
     const states = (answers: typeof db1) => answers.map(({ to, state }) => `${to} ${state}`);
-    expect(states(db1)).toEqual(['db2 open', 'db2 open', 'db2 open']);
-    expect(states(db2)).toEqual(['db1 open', 'db1 open', 'db1 open']);
+    expect(states(db1)).toEqual(Array(4).fill('db2 open'));
+    expect(states(db2)).toEqual(Array(4).fill('db1 open'));
   });
 
   it('without a listener are not', async () => {
     const [db1 = []] = await tried(1, ['db1']);
-    expect(db1.map(({ state }) => state)).toEqual(['refused', 'refused', 'refused']);
+    expect(db1.map(({ state }) => state)).toEqual(Array(4).fill('refused'));
   });
 
   it('are those of pcsd, Corosync and PostgreSQL', () => {
@@ -59,8 +56,9 @@ it('blames no firewall for a node that has listened too late', async () => {
   const { nodes } = context.spec;
   const states = ['refused', 'refused', 'open', 'open'];
   const run = (host: string) => {
-    const other = nodes.find(({ name }) => name !== host)?.address ?? '';
-    return Promise.resolve({ code: 0, stdout: `port ${other} tcp 5432 ${states.shift() ?? ''}\nend\n`, stderr: '' });
+    const to = nodes.find(({ name }) => name !== host)?.name;
+    const answer = [{ to, port: { kind: 'tcp', port: 5432, of: 'PostgreSQL' }, state: states.shift() }];
+    return Promise.resolve({ code: 0, stdout: JSON.stringify({ answer }), stderr: '' });
   };
   const results = await testPorts(context, { names: nodes.map(({ name }) => name), run }, nodes);
   expect(Object.values(results).flat()).toMatchObject([{ state: 'open' }, { state: 'open' }]);
@@ -70,7 +68,7 @@ it.each([
   [[], 'PORTS_UNTRIED'],
   [['PORTS_UNTRIED'], undefined],
 ])('the firewall’s goal fails if its ports cannot be tested, unless that is accepted: %j', async (accept, code) => {
-  const run = () => Promise.resolve({ code: 127, stdout: '', stderr: 'python3: not found' });
+  const run = () => Promise.resolve({ code: 127, stdout: '', stderr: 'flock: not found' });
   const goal = buildTestedFirewallGoal(aContext(aSpec({ accept })));
   expect((await goal.test?.({ names: ['db1', 'db2'], run }, { hosts: {} }))?.code).toBe(code);
 });

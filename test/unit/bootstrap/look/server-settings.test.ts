@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { describe, expect, it } from '@jest/globals';
-import { parseSettingCheck, formatSettingTest } from '../../../../bootstrap/look/setting-test.ts';
+import { buildSettingTest, checkSettings } from '../../../../bootstrap/look/setting-test.ts';
 import { listSettingFindings } from '../../../../bootstrap/preflight/findings/settings/settings.ts';
 import { formatMessage } from '../../../../region/messages.ts';
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
@@ -10,17 +10,14 @@ import { aContext, aFile, aSpec } from '../pretend-hosts.ts';
 const having = (settings: Readonly<Record<string, string>>) =>
   aContext(aSpec({ postgres: { ...aFile.postgres, settings } }));
 
-const base64 = (text: string) => Buffer.from(text).toString('base64');
-
 describe('the answer of a server about settings', () => {
   const refused = [
-    `refused work_men ${base64('2026-12-18 19:00:00 GMT [7] FATAL:  unrecognized configuration parameter "work_men"')}`,
-    `refused shared_buffers ${base64('x FATAL:  invalid value for parameter "shared_buffers": "1 GiB"\nx HINT:  Valid units are "GB".')}`,
+    { name: 'work_men', error: 'unrecognized configuration parameter "work_men"' },
+    { name: 'shared_buffers', error: 'invalid value for parameter "shared_buffers": "1 GiB". Valid units are "GB".' },
   ];
-  const stdout = [...refused, 'known work_mem shared_buffers ', 'missing pg_cron', 'end', ''].join('\n');
 
   it('becomes findings with the position in the region file, the error and the nearest name', () => {
-    const answer = parseSettingCheck({ code: 0, stdout, stderr: '' });
+    const answer = { refused, known: ['work_mem', 'shared_buffers'], missingLibraries: ['pg_cron'] };
     const context = having({ work_men: '1MB', shared_buffers: '1 GiB', shared_preload_libraries: 'pg_cron' });
     const findings = listSettingFindings(context, { db1: answer }, (path) => `line of ${path}`);
     expect(findings.map((one) => formatMessage(one).says)).toEqual([
@@ -34,8 +31,8 @@ describe('the answer of a server about settings', () => {
 const withServer = needing('PostgreSQL 15', existsSync('/usr/lib/postgresql/15/bin/postgres'));
 
 withServer.describe('PostgreSQL 15 on this host', () => {
-  const ask = async (settings: Readonly<Record<string, string>>) =>
-    parseSettingCheck(await createSpawnExec()({ argv: ['sh', '-s'], input: formatSettingTest(having(settings)) }));
+  const ask = (settings: Readonly<Record<string, string>>) =>
+    checkSettings(buildSettingTest(having(settings)), createSpawnExec());
 
   it('accepts good settings without a data directory', async () => {
     const good = {
@@ -67,6 +64,7 @@ withServer.describe('PostgreSQL 15 on this host', () => {
     const { refused, known, missingLibraries } = await ask(wrong);
     expect(refused.map(({ name }) => name)).toEqual(['work_men', 'work_mem', 'wal_buffers', 'block_size']);
     expect(refused[1]?.error).toBe('1 kB is outside the valid range for parameter "work_mem" (64 .. 2147483647)');
+    expect(refused[2]?.error).toMatch(/^invalid value for parameter "wal_buffers": "1 XB"\. Valid units/);
     expect(known).toContain('work_mem');
     expect(missingLibraries).toEqual(['a', 'b']);
   });

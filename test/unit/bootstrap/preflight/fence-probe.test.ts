@@ -1,6 +1,6 @@
-import { expect, it } from '@jest/globals';
-import { parseScriptOutput } from '../../../../lib/host/processes/script-output.ts';
-import { formatFenceProbe, parseFenceAnswers } from '../../../../bootstrap/look/fencing/device-probe.ts';
+import { expect, it, jest } from '@jest/globals';
+import type { Exec } from '../../../../lib/host/processes/exec.ts';
+import { buildFenceProbe, probeFenceDevices } from '../../../../bootstrap/look/fencing/device-probe.ts';
 import {
   listDeviceAnswerFindings,
   listFenceDeviceFindings,
@@ -23,8 +23,9 @@ it.each<[string, object, string, string[]]>([
   ['has no keys on its disk yet', { ...outlets, agent: 'fence_mpath' }, '*) return 2', []],
 ])('the preflight judges a fence device that %s', async (_, device, behaviour, codes) => {
   const context = aContext(aSpec({ fencing: { devices: [device] } }));
-  const input = `timeout() { case $(cat) in ${behaviour} ;; esac; }\n${formatFenceProbe(context)}echo end\n`;
-  const answers = parseFenceAnswers(parseScriptOutput(await createSpawnExec()({ argv: ['sh', '-s'], input })));
+  const agent = `agent() { case $(cat) in ${behaviour} ;; esac; }; agent`;
+  const exec: Exec = (command) => createSpawnExec()({ ...command, argv: ['sh', '-c', agent] });
+  const answers = await probeFenceDevices(buildFenceProbe(context), exec);
   expect(answers).not.toEqual([]);
   expect(listDeviceAnswerFindings(context, 'db1', answers).map(({ code }) => code)).toEqual(codes);
 });
@@ -52,8 +53,12 @@ it('the preflight times the answer of a board', async () => {
   const context = aContext(
     aSpec({ fencing: { devices: [{ name: 'board', agent: 'fence_ipmilan', nodes: ['db2'] }] } }),
   );
-  const input = `timeout() { :; }; date() { echo $((began + 14)); }\n${formatFenceProbe(context)}echo end\n`;
-  const answers = parseFenceAnswers(parseScriptOutput(await createSpawnExec()({ argv: ['sh', '-s'], input })));
+  jest.useFakeTimers();
+  const exec: Exec = () => {
+    jest.advanceTimersByTime(14_000);
+    return Promise.resolve({ code: 0, stdout: '', stderr: '' });
+  };
+  const answers = await probeFenceDevices(buildFenceProbe(context), exec).finally(() => jest.useRealTimers());
   expect(listDeviceAnswerFindings(context, 'db1', answers)).toEqual([
     { code: 'FENCING_SLOW_ANSWER', host: 'db1', device: 'board', allowed: 60, needed: 74 },
   ]);

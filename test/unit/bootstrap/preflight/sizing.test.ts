@@ -1,12 +1,13 @@
 import { totalmem } from 'node:os';
 import { describe, expect, it } from '@jest/globals';
-import { formatCapacityScript, parseCapacity, type Capacity } from '../../../../bootstrap/survey/capacity.ts';
+import { buildCapacityRequest, measureCapacity, type Capacity } from '../../../../bootstrap/survey/capacity.ts';
 import type { Facts, StorageFacts } from '../../../../bootstrap/look/facts.ts';
 import { formatMessage, isNote } from '../../../../region/messages.ts';
 import { buildArchiveMountedGoals } from '../../../../bootstrap/plan/goals/storage-and-routes.ts';
 import { listSizingFindings } from '../../../../bootstrap/preflight/findings/sizing.ts';
 import { findConsistencyProblems } from '../../../../region/file/consistency.ts';
 import { localExec } from '../../../../lib/host/processes/local.ts';
+import { asRoot } from '../../skipping.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
 
 const GB = 2 ** 30;
@@ -74,19 +75,26 @@ describe('the size of a node', () => {
     expect(found.map(({ code }) => code)).toEqual(codes);
   });
 
-  it('is measured by the script', async () => {
-    const found = parseCapacity(await localExec({ argv: ['sh', '-s'], input: formatCapacityScript(aSpec()) }));
+  it('is measured', async () => {
+    const found = await measureCapacity(buildCapacityRequest(aSpec()), localExec);
     expect(found).toMatchObject({ memory: totalmem(), device: undefined, archiveRoom: undefined });
     expect(Math.min(found.processors ?? 0, ...Object.values(found.systemSpace))).toBeGreaterThan(0);
   });
 });
 
 describe('postgres.archive.space', () => {
+  asRoot.it('is measured, unless the archive has yet to be mounted', async () => {
+    const measure = async (isMount: boolean) =>
+      (await measureCapacity({ archive: { directory: '/etc/default', isMount } }, localExec)).archiveRoom;
+    expect(await measure(false)).toBeGreaterThan(0);
+    expect(await measure(true)).toBeUndefined();
+  });
+
   it('is compared after bootstrap has mounted the archive', () => {
     const archive = { directory: '/srv/wal', mount: { from: 'filer:/wal' }, space: '25GB' };
     const context = aContext(specWith({ archive }));
     const measurement = buildArchiveMountedGoals(context)[0]?.commands(new PretendHosts(context).facts).at(-1);
-    const stdout = `archive-free  ${String(GB)}\narchive-used ${String(GB)}\nend\n`;
+    const stdout = JSON.stringify({ answer: { ...roomy, archiveRoom: 2 * GB } });
     const [note] = measurement?.readNotes?.({ code: 0, stdout, stderr: '' }) ?? [];
     expect(note && formatMessage(note).says).toContain('can grow to 2 GB, but needs 25 GB');
   });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { parse } from 'yaml';
 import {
-  parseSourceFacts,
+  parseDatabases,
   type SourceDatabase,
   type SourceFacts,
 } from '../../../../bootstrap/look/source/source-facts.ts';
@@ -147,8 +147,7 @@ describe('the content of a source', () => {
       `WARNING: old\n${JSON.stringify(aDatabase({ datname: 'a\u001bb' }))}\n`,
       'psql: error: refused\nmore',
     ];
-    const stdout = `${answers.map((one) => `database ${Buffer.from(one).toString('base64')}\n`).join('')}end\n`;
-    expect(parseSourceFacts({ code: 0, stdout, stderr: '' })).toMatchObject({
+    expect(parseDatabases(answers)).toMatchObject({
       databases: [{ entry: { datname: 'a?b' } }],
       errors: ['psql: error: refused'],
     });

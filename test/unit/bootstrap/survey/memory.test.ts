@@ -1,11 +1,9 @@
 import { totalmem } from 'node:os';
 import { describe, expect, it } from '@jest/globals';
 import { formatServerSettings } from '../../../../bootstrap/files/server-settings.ts';
-import { parseScriptOutput } from '../../../../lib/host/processes/script-output.ts';
+import type { Exec } from '../../../../lib/host/processes/exec.ts';
 import { resolveMemory } from '../../../../bootstrap/memory/choice.ts';
-import { formatMemoryScript, parseMemoryFacts } from '../../../../bootstrap/memory/measurement.ts';
-import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
-import { quoted } from '../../../../lib/host/processes/shell.ts';
+import { memoryCall } from '../../../../bootstrap/memory/measurement.ts';
 import { aFile, aSpec } from '../pretend-hosts.ts';
 
 const specWith = (keys: object) => aSpec({ postgres: { ...aFile.postgres, ...keys } });
@@ -36,11 +34,15 @@ describe('postgres.memory', () => {
 
   it('is measured with the limit of the unit, and read back from cfha.conf', async () => {
     const measure = async (limit: string) => {
-      const host = `systemctl() { echo ${limit}; }; as_user() { echo ${quoted(format({ memory: '2GB' }))}; }`;
-      const input = `${host}\n${formatMemoryScript(specWith({ memory: 'auto', data: '/a b' }))}echo end`;
-      return parseMemoryFacts(parseScriptOutput(await createSpawnExec()({ argv: ['sh', '-s'], input })));
+      const outputs = new Map([
+        ['systemctl', `Id=pacemaker.service\nMemoryMax=${limit}\n`],
+        ['getent', 'postgres:x:26:26::/:/bin/sh\n'],
+      ]);
+      const exec: Exec = ({ argv }) =>
+        Promise.resolve({ code: 0, stdout: outputs.get(argv[0]) ?? format({ memory: '2GB' }), stderr: '' });
+      return memoryCall.run({ data: '/a b' }, { exec, say: () => undefined });
     };
     expect(await measure('134217728')).toEqual({ usable: 128, records: [{ data: '/a b', size: 2048 }] });
-    expect((await measure('infinity'))?.usable).toBeLessThanOrEqual(totalmem() / 2 ** 20);
+    expect((await measure('infinity')).usable).toBeLessThanOrEqual(totalmem() / 2 ** 20);
   });
 });

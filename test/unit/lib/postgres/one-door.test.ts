@@ -16,13 +16,9 @@ const known: Readonly<Record<string, string>> = {
   'lib/postgres/server/unlogged.ts': 'the caller of its script sets them',
   'bootstrap/files/source/clients.ts': 'become_client() has them',
   'bootstrap/files/source/physical/clone.ts': 'it reads the server’s own settings, which ours would hide',
-  'bootstrap/setting-changes/server-reader.ts': 'it reads the server’s own settings, and sets the search path itself',
   'bootstrap/files/source/source-problem.ts': 'a role of another region’s server, which may not choose them',
-  'bootstrap/look/source/source-script.ts':
-    'PostgreSQL 9.2 lacks some of them, so the script sets the search path and a timeout itself',
+  'bootstrap/look/source/answers.ts': 'PostgreSQL 9.2 lacks some of them, and they would hide the server’s own',
   'roles/switchover/unlogged-query.ts': 'the service file of withPrimaryClient has them',
-  'bootstrap/look/probe.ts':
-    'a replication command of another region’s server, as a role that may not choose a language',
 };
 
 it('every psql has our settings', () => {

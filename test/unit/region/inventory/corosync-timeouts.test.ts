@@ -1,7 +1,9 @@
 import { describe, expect, it } from '@jest/globals';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
 import { deriveFailoverKeys, listCorosyncTimeouts } from '../../../../region/inventory/corosync-timeouts.ts';
-import { parseSchedulingDelay } from '../../../../bootstrap/look/scheduling-delay.ts';
+import { schedulingDelayCall } from '../../../../bootstrap/look/scheduling-delay.ts';
+import { callWith } from '../../../../lib/host/node-calls/call.ts';
+import { localExec } from '../../../../lib/host/processes/local.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import {
   needsSchedulingTest,
@@ -80,9 +82,7 @@ describe('a short token timeout', () => {
     expect(needsSchedulingTest(aSpec(), new PretendHosts(context).facts)).toBe(false);
   });
 
-  it('is tested by a program whose end is seen', () => {
-    const result = { code: 0, stdout: 'delay 12\nend\n', stderr: '' };
-    expect(parseSchedulingDelay(result as never)).toBe(12);
-    expect(() => parseSchedulingDelay({ ...result, stdout: 'delay 12\n' })).toThrow();
+  it('is tested by a process that sleeps', async () => {
+    expect(await callWith(localExec, schedulingDelayCall, { seconds: 0.1 })).toBeGreaterThanOrEqual(0);
   });
 });

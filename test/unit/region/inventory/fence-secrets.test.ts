@@ -4,7 +4,7 @@ import { stringify } from 'yaml';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
 import { buildRegionContext } from '../../../../bootstrap/context.ts';
 import { findClusterFacts } from '../../../../bootstrap/look/facts.ts';
-import { formatFenceProbe } from '../../../../bootstrap/look/fencing/device-probe.ts';
+import { buildFenceProbe } from '../../../../bootstrap/look/fencing/device-probe.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { parseRegionFile } from '../../../../region/file/region-file.ts';
 import { listSecrets } from '../../../../bootstrap/secrets.ts';
@@ -37,7 +37,7 @@ it('keeps a secret option in the files of cibsecret, masks it, and tests the dev
     ['/var/lib/pacemaker/lrm/secrets/cloud/api_token.sign', '1a93b59c9a4c9da9b85259447e678c76\n'],
   ]);
   expect(listSecrets(context)).toContain('canary');
-  expect(formatFenceProbe(context)).toContain('api_token=canary');
+  expect(buildFenceProbe(context)).toMatchObject([{ device: { attributes: { api_token: 'canary' } } }]);
 });
 
 it('has no secret in the CIB, and changes the CIB only with a secret', async () => {

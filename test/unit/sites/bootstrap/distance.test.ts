@@ -2,8 +2,9 @@ import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { expect, it } from '@jest/globals';
 import { useThisHost } from '../../../../lib/host/connections.ts';
+import { callNode } from '../../../../lib/host/hosts.ts';
 import { listDistanceFindings } from '../../../../sites/bootstrap/distance/findings.ts';
-import { measureRoundTrip } from '../../../../sites/bootstrap/distance/measurement.ts';
+import { roundTripsCall } from '../../../../sites/bootstrap/distance/measurement.ts';
 import { aPairContext, aSitesFile } from './pretend-pair.ts';
 
 /** `places`: the round trips from db1 and from db2 to each witness. */
@@ -52,8 +53,8 @@ it('nothing is concluded from one network, or from a host that does not answer',
 it('an open and a closed port both show the round trip', async () => {
   const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
   await once(server, 'listening');
-  const target = { address: '127.0.0.1', ports: [(server.address() as AddressInfo).port] };
-  const open = await measureRoundTrip(useThisHost('db1'), 'db1', target).finally(() => server.close());
-  expect(open).toBeLessThan(100);
-  expect(await measureRoundTrip(useThisHost('db1'), 'db1', target)).toBeLessThan(100);
+  const request = { addresses: ['127.0.0.1'], ports: [(server.address() as AddressInfo).port] };
+  const measure = async () => (await callNode(useThisHost('db1'), { on: 'db1' }, roundTripsCall, request))[0];
+  expect(await measure().finally(() => server.close())).toBeLessThan(100);
+  expect(await measure()).toBeLessThan(100);
 }, 30_000);
