@@ -27,7 +27,7 @@ export function readLayout(pgdata: string, config = ''): Layout {
 }
 
 /** If the data directory has no configuration file, postmaster.opts has the path that the last start has used. */
-function findConfig(data: string): string {
+export function findConfig(data: string): string {
   const inside = join(data, 'postgresql.conf');
   const options = exists(inside) ? '' : (readText(join(data, 'postmaster.opts')) ?? '');
   return /.*"(?:--|-c)?config[_-]file=([^"]+)"/.exec(options)?.[1] ?? inside;

@@ -11,6 +11,17 @@ export type ProgramOptions = Omit<StreamedCommand, 'argv' | 'onOutput'>;
 /** The inventory of a database with a million tables fits, and a text of Node.js can hardly be longer. */
 const maxOutputBytes = 500 * 2 ** 20;
 
+/** Node.js passes only UTF-8 as an argument, but the path of a tablespace may have any bytes. xargs passes these. */
+function passBytes(argv: Argv): Pick<StreamedCommand, 'argv' | 'input'> {
+  const at = argv.findIndex((word) => !word.isWellFormed());
+  if (at < 0) return { argv };
+  const input = argv.slice(at).map((word) => `${word}\0`);
+  return {
+    argv: ['xargs', '--null', '--exit', `--max-args=${input.length}`, ...argv.slice(0, at)],
+    input: input.join(''),
+  };
+}
+
 /** Throws the reason of `signal`, if that has ended the program. */
 export async function tryProgram(argv: Argv, options: ProgramOptions = {}): Promise<Result> {
   const { signal, maxOutputChars: most = maxOutputBytes } = options;
@@ -23,7 +34,7 @@ export async function tryProgram(argv: Argv, options: ProgramOptions = {}): Prom
     else chunks.push(chunk);
   };
   const ends = AbortSignal.any(signal === undefined ? [excess.signal] : [excess.signal, signal]);
-  const result = await runStreamed({ ...options, argv, onOutput, signal: ends });
+  const result = await runStreamed({ ...options, ...passBytes(argv), onOutput, signal: ends });
   signal?.throwIfAborted();
   if (excess.signal.aborted) return { ...result, code: undefined, failure: describeOutputExcess(most) };
   const stderr = result.failure === 'not found' ? `${argv[0]}: not found` : result.stderr;
@@ -44,7 +55,8 @@ export async function runProgram(argv: Argv, options?: ProgramOptions): Promise<
   return expectSuccess(await tryProgram(argv, options));
 }
 
-/** Writes lines into a file that only this user can read. */
-export function writePrivateFile(file: string, lines: readonly string[]): void {
-  replaceFile(file, lines.map((line) => `${line}\n`).join(''), { ...getOwnIdentity(), mode: 0o600 });
+/** Writes lines or bytes into a file that only this user can read. */
+export function writePrivateFile(file: string, content: readonly string[] | Buffer): void {
+  const whole = Buffer.isBuffer(content) ? content : content.map((line) => `${line}\n`).join('');
+  replaceFile(file, whole, { ...getOwnIdentity(), mode: 0o600 });
 }

@@ -1,9 +1,5 @@
-// Unpacks the tar file of a data directory (`postgres.source.tar`). The tar file is unpacked as the service user,
-// because its content may be hostile.
-import type { Argv } from '../../../lib/host/processes/exec.ts';
-import { rootScriptArgv } from '../../../lib/host/files/owner-script.ts';
-import { serviceUser } from '../data-directory.ts';
-import { assembleTarProgram, inspectTarProgram } from './physical/tar-contents.ts';
+// Shell functions that open and inspect the tar file of a data directory (`postgres.source.tar`).
+import { inspectTarProgram } from './physical/tar-contents.ts';
 
 // Opens the tar file, and tests that it is a regular file owned by root or the service user. Then starts tar with the
 // file as standard input. The program passes the compression type as an option, because tar cannot detect the type on
@@ -64,20 +60,3 @@ export const tarInspectionFunction = `inspect_tar() (
 `;
 
 export const tarInspectionVariables = { inspector: inspectTarProgram } as const;
-
-// Unpacks the tar file as the service user, who can create neither devices nor files of other owners.
-const unpackProgram = `umask 077
-cd "$1" || exit 1
-rm -rf -- .cfha-unpacking
-mkdir .cfha-unpacking
-tar --extract "$2" --file=- --no-same-owner --no-same-permissions --directory=.cfha-unpacking
-find .cfha-unpacking ! -type l -perm /7000 -exec chmod ug-s,-t -- {} +
-"$3" -c "$4"
-rm -rf -- .cfha-unpacking
-chmod 0700 .`;
-
-export function unpackTarArgv(tar: string, directory: string, user = serviceUser): Argv {
-  const program = `${tarFunctions}opener=$1; unpack=$2; tar=$3; directory=$4; user=$5
-open_tar "$tar" "$user" sh -euc "$unpack" unpack "$directory" COMPRESSION "$(python)" "$6"`;
-  return rootScriptArgv(program, ['unpack', openTarProgram, unpackProgram, tar, directory, user, assembleTarProgram]);
-}

@@ -129,6 +129,10 @@ export function createMark(file: string): void {
   flushPath(dirname(file));
 }
 
+export function changeMode(path: string, mode: number): void {
+  chmodSync(raw(path), mode);
+}
+
 /** Renames within one file system, and flushes both directories. */
 export function movePath(from: string, to: string): void {
   renameSync(raw(from), raw(to));

@@ -1,4 +1,5 @@
-// Waits for the signal that stops a service.
+// Waits for the signal that stops a service, or that interrupts a program.
+import { OperationalError } from './exec.ts';
 
 /** Waits for SIGTERM or SIGINT. A second signal ends the process immediately. */
 export function waitForStopSignal(): Promise<void> {
@@ -17,6 +18,14 @@ export function createStopSignal(): AbortSignal {
   const stopped = new AbortController();
   void waitForStopSignal().then(() => stopped.abort());
   return stopped.signal;
+}
+
+/** For work that must tidy up: the first SIGHUP, SIGINT or SIGTERM aborts the result with an `OperationalError`. */
+export function createInterruptionSignal(): AbortSignal {
+  const interrupted = new AbortController();
+  for (const signal of ['SIGHUP', 'SIGINT', 'SIGTERM'] as const)
+    process.once(signal, () => interrupted.abort(new OperationalError(`interrupted by ${signal}`)));
+  return interrupted.signal;
 }
 
 /** Calls `last` if this process exits, as after Ctrl-C. Returns a function that cancels the call. */

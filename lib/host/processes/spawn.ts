@@ -8,7 +8,7 @@ import { startWithoutTerminal } from '../isolation/own-session.ts';
 import { resolveOwnCall } from '../node-calls/own-program.ts';
 import { refuseServerProgramAsRoot } from './server-programs.ts';
 import { describeOutputExcess, programPath, type Command, type Exec, type Result } from './exec.ts';
-import { listChildren, sendSignal } from './processes.ts';
+import { findProcess, listDescendants, sendSignal } from './processes.ts';
 import { watchProgress } from './progress.ts';
 import { cleanOutputEnd } from '../foreign-text.ts';
 import { describeSystemError, getErrorCode } from '../system-error.ts';
@@ -55,7 +55,7 @@ export type StreamedCommand = Command &
     inputHandle?: number;
     /** Receives the bytes of the standard output, which the result then lacks. */
     onOutput?: (chunk: Buffer) => void;
-    /** Sends SIGTERM to the program and its children. */
+    /** Sends SIGTERM to the program and its descendants. */
     signal?: AbortSignal | undefined;
   }>;
 
@@ -66,7 +66,8 @@ export function runStreamed(command: StreamedCommand): Promise<Result> {
     const { pid } = child;
     if (pid === undefined) return child;
     const end = (): void => {
-      for (const one of listChildren({ pid })) sendSignal(one, 'SIGTERM');
+      const own = findProcess(pid);
+      for (const one of own === undefined ? [] : listDescendants(own)) sendSignal(one, 'SIGTERM');
       child.kill();
     };
     if (command.signal?.aborted === true) end();

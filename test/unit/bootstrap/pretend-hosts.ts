@@ -300,8 +300,6 @@ export class PretendHosts implements SideEffects {
     rm: ({ host, args }) => void Reflect.deleteProperty(host.files, args.at(-1) ?? ''),
     'prepare-directory': ({ host }) => void (host.unfinished = false),
     initdb: ({ host }) => (host.unfinished ? 'directory is not empty' : void (host.unfinished = true)),
-    unpack: ({ host }) => (host.unfinished ? 'directory is not empty' : void (host.unfinished = true)),
-    clone: ({ host, sent }) => (host.unfinished || sent !== 'source-secret\n' ? 'no' : void (host.unfinished = true)),
     'copy-old': ({ host }) => (host.unfinished ? 'directory is not empty' : void (host.unfinished = true)),
     describe: ({ host }) => (host.unfinished || host.data.state === 'foreign' ? undefined : 'no server'),
     ...sourceEffects,

@@ -1,9 +1,14 @@
 // The commands that bring `postgres.source` into the new instance, on simulated hosts. Each returns why it fails.
-type Effect = (call: Readonly<{ host: Readonly<{ unfinished: boolean }>; sent: string }>) => string | undefined;
+type Effect = (call: Readonly<{ host: { unfinished: boolean }; sent: string }>) => string | undefined;
 
 const succeeds: Effect = () => undefined;
 const needsNewServer: Effect = ({ host }) => (host.unfinished ? undefined : 'no server');
-const needsSource: Effect = ({ host, sent }) => (host.unfinished && sent === 'source-secret\n' ? undefined : 'no');
+const fills: Effect = ({ host }) => (host.unfinished ? 'directory is not empty' : void (host.unfinished = true));
+const withPassword =
+  (effect: Effect): Effect =>
+  (call) =>
+    call.sent.includes('"password":"source-secret"') ? effect(call) : 'wrong password';
+const needsSource = withPassword(needsNewServer);
 
 export const sourceEffects = {
   'restore-dump-file': needsNewServer,
@@ -15,7 +20,9 @@ export const sourceEffects = {
   'carry-settings': succeeds,
   'complete-tar': needsNewServer,
   'ensure-superuser': succeeds,
-  recover: needsNewServer,
+  'unpack-tar': fills,
+  'clone-source': withPassword(fills),
+  'recover-copy': needsNewServer,
   'compare-copy': needsNewServer,
   'discard-tablespaces': succeeds,
   'attach-tablespaces': needsNewServer,

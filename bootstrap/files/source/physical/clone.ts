@@ -1,10 +1,17 @@
-// Copies a running server by a base backup (`postgres.source.clone`). The programs run as the service user, and read
-// the password from standard input.
-import type { Argv } from '../../../../lib/host/processes/exec.ts';
+// Copies a running server by a base backup (`postgres.source.clone`).
+import { removeFile } from '../../../../lib/host/files/tree.ts';
+import { keepFilesPrivate } from '../../../../lib/host/files/umask.ts';
+import { defineNodeCall } from '../../../../lib/host/node-calls/call.ts';
+import { OperationalError } from '../../../../lib/host/processes/exec.ts';
 import { quoted } from '../../../../lib/host/processes/shell.ts';
-import { baseBackupOptions } from '../../../../lib/postgres/data/base-backup.ts';
-import { clientFunctions, roomFunctions, tryClient, type Client } from '../clients.ts';
-import { listDestinationWords, listLocationsSql, tablespaceFunctions, type Destination } from '../tablespaces.ts';
+import { baseBackupOptions, formatTablespaceMapping } from '../../../../lib/postgres/data/base-backup.ts';
+import { runSql, tryClient, trySql, type Client } from '../clients.ts';
+import { expectSuccess, runProgram, writePrivateFile } from '../programs.ts';
+import { remarksSchema, type Remark } from '../remarks.ts';
+import { withRoom } from '../room.ts';
+import { serverCopySchema, toClients } from '../server-copy.ts';
+import { listSourceTablespaces, stageLocation } from '../tablespaces.ts';
+import { sourceSettingsName } from './settings-completion.ts';
 
 /**
  * For a role that may only replicate, and so cannot list the tablespaces. Starts a base backup to standard output, which
@@ -33,38 +40,37 @@ export const tablespaceTestFunction = `require_no_tablespace() (
 `;
 
 // Only this view has settings that no loaded library defines.
-const customSettingsSql = "SELECT name, setting FROM pg_file_settings WHERE name LIKE '%.%' ORDER BY seqno";
+const customSettingsScript = String.raw`\pset fieldsep '\037'
+\pset recordsep '\036'
+SELECT name, setting FROM pg_file_settings WHERE name LIKE '%.%' ORDER BY seqno`;
 
-// A replication connection gets no settings of roles or databases, so SHOW ALL prints those of the server.
-// settings-program.ts reads them.
-const cloneProgram = `${tablespaceFunctions}${clientFunctions}${roomFunctions}${tablespaceTestFunction}umask 077
-IFS= read -r password
-bindir=$1 data=$2 there=$3
-set --
-if super=$(run_sql "$there" postgres 'SHOW is_superuser' 2>&1); then
-  locations=$(run_sql "$there" postgres ${quoted(listLocationsSql)})
-else require_no_tablespace "$there"; locations=; fi
-escape() { printf '%s\\n' "$1" | sed 's/=/\\\\=/g'; }
-for entry in $(printf '%s\\n' "$locations" | tr ' ' :); do
-  decode "\${entry#*:}"; stage_location "\${entry%:*}" "$decoded"
-  set -- "$@" "--tablespace-mapping=$(escape "$decoded")=$(escape "$staged")"
-done
-with_room "$data" become_client "$there" '' pg_basebackup -D "$data" ${baseBackupOptions.clone().map(quoted).join(' ')} "$@"
-"$bindir/pg_verifybackup" --quiet --exit-on-error --no-parse-wal "$data"
-rm -- "$data/backup_manifest"
-field=$(printf '\\037') record=$(printf '\\036')
-{
-  PGPASSWORD=$password PGREQUIREAUTH='!password' PGOPTIONS='' "$bindir/psql" -XAtqw -F "$field" -R "$record" -d "$there replication=1" -c 'SHOW ALL'
-  printf '%s' "$record"
-  case $super in *on) run_sql "$there" postgres ${quoted(customSettingsSql)} -F "$field" -R "$record" ;; esac
-} >"$data/cfha-source-settings"`;
-
-type CloneEndpoints = Readonly<{ bindir: string; data: string; source: string; destination: Destination }>;
-
-/**
- * Returns the command that fills the empty directory `data`, and verifies each file. `source`: the connection string of
- * the server.
- */
-export function cloneArgv({ bindir, data, source, destination }: CloneEndpoints): Argv {
-  return ['sh', '-euc', cloneProgram, 'clone', ...listDestinationWords(destination), bindir, data, source];
+/** A replication connection gets no settings of roles or databases, so SHOW ALL prints those of the server. */
+async function readServerSettings(source: Client, isSuperuser: boolean): Promise<string> {
+  const replication = { ...source, connection: `${source.connection} replication=1`, env: { PGOPTIONS: '' } };
+  const all = await tryClient(replication, '', ['psql', '-XAtq', '-F', '\x1f', '-R', '\x1e', '-c', 'SHOW ALL']);
+  return `${expectSuccess(all)}\x1e${isSuperuser ? await runSql(source, 'postgres', customSettingsScript) : ''}`;
 }
+
+/** The service user's call that fills the empty data directory, and verifies each file. */
+export const cloneSourceCall = defineNodeCall({
+  name: 'clone-source',
+  request: serverCopySchema,
+  answer: remarksSchema,
+  run: async (request) => {
+    const [{ source }, { bindir, data }] = [toClients(request), request.server];
+    keepFilesPrivate();
+    const login = await trySql(source, 'postgres', 'SHOW is_superuser');
+    const obstacle = login.code === 0 ? undefined : await findTablespaceObstacle(source);
+    if (obstacle !== undefined) throw new OperationalError(obstacle);
+    const remarks: Remark[] = [];
+    const mappings = (login.code === 0 ? await listSourceTablespaces(source) : []).map((one) =>
+      formatTablespaceMapping(one.location, stageLocation(request.destination, one, remarks)),
+    );
+    const backup = ['pg_basebackup', '-D', data, ...baseBackupOptions.clone(), ...mappings] as const;
+    expectSuccess(await withRoom(data, (signal) => tryClient(source, '', backup, { signal })));
+    await runProgram([`${bindir}/pg_verifybackup`, '--quiet', '--exit-on-error', '--no-parse-wal', data]);
+    removeFile(`${data}/backup_manifest`);
+    writePrivateFile(`${data}/${sourceSettingsName}`, [await readServerSettings(source, login.stdout.trim() === 'on')]);
+    return remarks;
+  },
+});

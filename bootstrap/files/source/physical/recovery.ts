@@ -1,75 +1,102 @@
 // Brings a physical copy into a consistent state, and reads the result.
-import { rootScriptArgv } from '../../../../lib/host/files/owner-script.ts';
-import type { Argv } from '../../../../lib/host/processes/exec.ts';
-import { confinementArgv } from '../../../../lib/postgres/second-server/confinement.ts';
+import { z } from 'zod';
+import { asServiceUser } from '../../../../lib/host/files/as-owner.ts';
+import { isPresent, readLink } from '../../../../lib/host/files/tree.ts';
+import { asUserArgv, findUser, type User } from '../../../../lib/host/identity.ts';
+import { defineNodeCall } from '../../../../lib/host/node-calls/call.ts';
+import { OperationalError } from '../../../../lib/host/processes/exec.ts';
+import { confineArgv } from '../../../../lib/postgres/second-server/confinement.ts';
+import {
+  confinementHint,
+  libraryNames,
+  listLibraryDirectories,
+} from '../../../../lib/postgres/second-server/installation.ts';
+import { listTablespaceLinks } from '../../../../node/data/places.ts';
 import { serviceUser } from '../../data-directory.ts';
-import { type PrivateServer } from '../clients.ts';
-import { comparisonFunctions } from '../comparison.ts';
-import { formatPrivateConnection } from '../../private-socket.ts';
-import { confinementHint, libraryDirectoriesFunction } from '../../../../lib/postgres/second-server/installation.ts';
+import { trySql, type Client } from '../clients.ts';
+import { listLosses, listRemarks, readBoth, readInventory, type Inventory } from '../comparison.ts';
+import type { InventoryDepth } from '../inventory-sql.ts';
+import { describeFailure, tryProgram } from '../programs.ts';
+import { remarksSchema, type Remark } from '../remarks.ts';
+import { serverCopySchema, toClients } from '../server-copy.ts';
 
-// The WAL of a base backup may create a tablespace at the source's path, which may be in use on this host. So the
-// replay is confined to the copy and its staged tablespaces (docs/decisions/0036).
-const recoverProgram = `${libraryDirectoriesFunction}user=$1 bindir=$2 data=$3; shift 3
-as_user "$user" test -e "$data/backup_label" || exit 0
-set -- "$@" write "$data" "$data"
-for oid in $(as_user "$user" ls -- "$data/pg_tblspc" | grep -x '[0-9]*'); do
-  staged=$(as_user "$user" readlink -- "$data/pg_tblspc/$oid")
-  set -- "$@" write "$staged" "$staged"
-done
-libraries=$(list_library_directories as_user "$user" "$bindir/postgres" -D "$data" -C)
-set -f; IFS='
-'
-for directory in $libraries; do set -- "$@" programs "$directory"; done
-"$@" programs "\${bindir%/*}" -- "$bindir/postgres" --single -D "$data" -c archive_mode=off -c log_destination=stderr -c shared_buffers=128MB \\
-  -c huge_pages=off -c synchronous_standby_names= postgres </dev/null >/dev/null || {
-  echo 'the WAL of the base backup could not be replayed. If a tablespace was created during the backup, take another one. ${confinementHint}' >&2
-  exit 1
-}`;
-
-/** Returns root's command that replays the WAL of a base backup in `data`. The command does nothing for other data. */
-export function recoverArgv(bindir: string, data: string): Argv {
-  return rootScriptArgv(recoverProgram, ['recover', serviceUser, bindir, data, ...confinementArgv(serviceUser)]);
+/** PostgreSQL fails for a name that its version lacks. It reports any other fault again when it starts. */
+async function readLibraryDirectories(user: User, bindir: string, data: string): Promise<readonly string[]> {
+  const read = async (name: string) => {
+    const { stdout } = await tryProgram(asUserArgv(user, [`${bindir}/postgres`, '-D', data, '-C', name]));
+    return [name, stdout.trimEnd()] as const;
+  };
+  return listLibraryDirectories(Object.fromEntries(await Promise.all(libraryNames.map(read))));
 }
 
-// The files are verified, so a difference is a later change of the source, which may stay in use. A recovery sets
-// sequences ahead, and empties unlogged tables, which have a remark of their own. settings-program.ts has compared the
-// server's settings.
-const compareProgram = `${comparisonFunctions}umask 077
-IFS= read -r password
-bindir=$1 work=$2/cfha-comparison here=$3 there=$4 depth=catalog
-mkdir -- "$work"; : >"$work/source"
-try_database() { error=$({ print_database "$@" >&3; } 2>&1) || remark 'kept uncompared' "$3 ($error)" >>"$work/remarks"; } 3>&1
-read_server() { print_server "$1" "$depth"; each_database "$1" try_database "$1" "$depth"; }
-: >"$work/remarks"
-if [ -z "$there" ]; then :
-elif super=$(run_sql "$there" postgres 'SHOW is_superuser' 2>&1); then
-  case $super in *on) depth=count ;; *) remark 'kept uncompared' 'the rows' ;; esac
-else remark 'kept uncompared' "all databases ($super)"; there=; fi
-read_server "$here" >"$work/result" &
-reader=$!
-[ -z "$there" ] || read_server "$there" >"$work/source"
-wait "$reader"
-LC_ALL=C sed -i -E '/^must\\t(sequence|unlogged rows)\\t|^may\\tserver setting\\t/d' "$work/source"
-list_losses "$work/source" "$work/result" | LC_ALL=C sed 's/^/remark lost change\\t/'
-list_remarks "$work/source" "$work/result"
-cat -- "$work/remarks"
-rm -rf -- "$work"`;
+const replayOptions = [
+  'archive_mode=off',
+  'log_destination=stderr',
+  'shared_buffers=128MB',
+  'huge_pages=off',
+  'synchronous_standby_names=',
+].flatMap((setting) => ['-c', setting]);
 
 /**
- * Returns the command that reads each database of the running copy, and compares it with the server at the connection
- * string `source`. That string is empty if there is no such server. The command gets the password on standard input,
- * and prints lines for `listMoveNotes`.
+ * Root's call that replays the WAL of a base backup, and does nothing for other data. That WAL may create a tablespace
+ * at the source's path, which may be in use on this host. So the replay is confined to the copy and its staged
+ * tablespaces (docs/decisions/0036).
  */
-export function compareCopyArgv(server: PrivateServer, source: string): Argv {
-  return [
-    'sh',
-    '-euc',
-    compareProgram,
-    'compare-copy',
-    server.bindir,
-    server.data,
-    formatPrivateConnection(server),
-    source,
-  ];
+export const recoverCopyCall = defineNodeCall({
+  name: 'recover-copy',
+  request: z.object({ bindir: z.string(), data: z.string() }),
+  answer: z.null(),
+  run: async ({ bindir, data }, { exec }) => {
+    const user = await findUser(serviceUser, exec);
+    if (user === undefined) throw new OperationalError(`the user ${serviceUser} does not exist`);
+    if (!asServiceUser(user, () => isPresent(`${data}/backup_label`))) return null;
+    const writable = [data, ...asServiceUser(user, () => listTablespaceLinks(data).map(readLink))];
+    const libraries = await readLibraryDirectories(user, bindir, data);
+    const server = [`${bindir}/postgres`, '--single', '-D', data, ...replayOptions, 'postgres'] as const;
+    const result = await tryProgram(confineArgv({ user: user.name, writable, programs: [bindir], libraries }, server));
+    if (result.code === 0) return null;
+    throw new OperationalError(
+      `${describeFailure(result)}\nthe WAL of the base backup could not be replayed. If a tablespace was created during the backup, take another one. ${confinementHint}`,
+    );
+  },
+});
+
+type Skip = (part: string) => void;
+
+/** Returns how much the source's role can read; undefined if it may only replicate. */
+async function findDepth(source: Client, skip: Skip): Promise<InventoryDepth | undefined> {
+  const answer = await trySql(source, 'postgres', 'SHOW is_superuser');
+  if (answer.stdout.trim() === 'on') return 'count';
+  skip(answer.code === 0 ? 'the rows' : `all databases (${describeFailure(answer)})`);
+  return answer.code === 0 ? 'catalog' : undefined;
 }
+
+/**
+ * A recovery sets sequences ahead, and empties unlogged tables, which have a remark of their own. settings-program.ts
+ * has compared the server's settings.
+ */
+const isComparable = ({ rank, kind }: Inventory[number]): boolean =>
+  !['must sequence', 'must unlogged rows', 'may server setting'].includes(`${rank} ${kind}`);
+
+/**
+ * The service user's call that reads each database of the running copy, and compares it with the server at the
+ * connection string `source`. That string is empty if there is no such server. The files are verified, so a difference
+ * is a later change of the source, which may stay in use.
+ */
+export const compareCopyCall = defineNodeCall({
+  name: 'compare-copy',
+  request: serverCopySchema,
+  answer: remarksSchema,
+  run: async (request) => {
+    const { source, copy } = toClients(request);
+    const skipped: Remark[] = [];
+    const skip: Skip = (name) => void skipped.push({ kind: 'kept uncompared', name });
+    const depth = request.source === '' ? undefined : await findDepth(source, skip);
+    const read = (client: Client) =>
+      readInventory(client, depth ?? 'catalog', (database, error) => skip(`${database} (${error})`));
+    const [original, copied] = await readBoth(depth === undefined ? Promise.resolve([]) : read(source), read(copy));
+    const wanted = original.filter(isComparable);
+    const changes = listLosses(wanted, copied).map((name) => ({ kind: 'lost change', name }));
+    return [...changes, ...listRemarks(wanted, copied), ...skipped];
+  },
+});

@@ -1,14 +1,11 @@
 // Carries the settings of a `clone`, a `tar` or an `in_place` source into the region, and names those that the region
 // does not get.
-import type { Argv } from '../../../../lib/host/processes/exec.ts';
-import { layoutScript } from '../../../../lib/postgres/data/layout-script.ts';
+import { z } from 'zod';
 import { parseConfigText } from '../../../../lib/postgres/settings/config-text.ts';
+import { recordOf } from '../../../../lib/record-schema.ts';
 import type { RegionContext } from '../../../context.ts';
 import { reservedSettings } from '../../../../region/file/schema/settings.ts';
 import { formatServerSettings } from '../../server-settings.ts';
-import { pythonFunction } from '../tar.ts';
-import { carrySettingsProgram } from './settings-program.ts';
-import { walSizeDefaults } from '../../../../lib/postgres/second-server/settings.ts';
 
 /** The places of the source's files, which mean nothing in the region. */
 const paths = [
@@ -32,16 +29,28 @@ export const keptLimits: readonly string[] = ['wal_level', 'max_wal_senders', 'm
 
 type Region = Pick<RegionContext, 'spec' | 'layout'>;
 
-/**
- * `reserved`: the settings that the source loses. `chosen`: those of the region file. `defaults`: those of cfha.conf
- * without the latter.
- */
-type CarryRules = Readonly<{
-  isCopy: boolean;
-  reserved: readonly string[];
-  chosen: readonly string[];
-  defaults: Readonly<Record<string, string>>;
-}>;
+const namesSchema = z.array(z.string()).readonly();
+
+export const carryRequestSchema = z.object({
+  data: z.string(),
+  bindir: z.string(),
+  version: z.number(),
+  isCopy: z.boolean(),
+  isTar: z.boolean(),
+  /** The role that has read the settings of the source server. */
+  role: z.string(),
+  paths: namesSchema,
+  /** The settings that the source loses. */
+  reserved: namesSchema,
+  /** The settings of the region file. */
+  chosen: namesSchema,
+  /** The settings of cfha.conf without those of the region file. */
+  defaults: recordOf(z.string()),
+});
+
+export type CarryRequest = z.infer<typeof carryRequestSchema>;
+
+type CarryRules = Pick<CarryRequest, 'isCopy' | 'reserved' | 'chosen' | 'defaults'>;
 
 /** Returns the rules that the program applies, and from which the plan predicts its result. */
 export function deriveCarryRules({ spec, layout }: Region): CarryRules {
@@ -61,30 +70,9 @@ export function deriveCarryRules({ spec, layout }: Region): CarryRules {
   };
 }
 
-/**
- * Returns the command of the service user that rewrites the configuration in `data`. The output is for `listMoveNotes`.
- */
-export function carrySettingsArgv({ spec, layout }: Region, data: string): Argv {
-  const { tar, clone } = spec.postgres.source ?? {};
-  const rules = {
-    ...deriveCarryRules({ spec, layout }),
-    isTar: tar !== undefined,
-    paths,
-    limits: keptLimits,
-    walSizes: walSizeDefaults,
-    version: layout.version,
-    role: clone?.user,
-  };
-  const program = `${pythonFunction}exec "$(python)" -c "$@"`;
-  return [
-    'sh',
-    '-euc',
-    program,
-    'carry-settings',
-    carrySettingsProgram,
-    data,
-    layout.bindir,
-    layoutScript,
-    JSON.stringify(rules),
-  ];
+/** Returns the request of `carrySettingsCall`, which rewrites the configuration in `data`. */
+export function buildCarryRequest({ spec, layout }: Region, data: string): CarryRequest {
+  const [{ tar, clone }, { bindir, version }] = [spec.postgres.source ?? {}, layout];
+  const rules = deriveCarryRules({ spec, layout });
+  return { ...rules, data, bindir, version, paths, isTar: tar !== undefined, role: clone?.user ?? '' };
 }

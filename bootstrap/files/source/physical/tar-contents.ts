@@ -40,26 +40,6 @@ def find_parts():
 `;
 
 /**
- * Moves the parts from the directory .cfha-unpacking into the working directory. Each tablespace becomes the directory
- * pg_tblspc/OID, and gets a line in the file cfha-tablespaces: its OID and its former location in base64.
- */
-export const assembleTarProgram = String.raw`${findParts}top = ".cfha-unpacking"
-for folder, folders, names in os.walk(top, onerror=lambda error: sys.exit(str(error))):
-    for path in [join(folder, name) for name in folders + names]:
-        kind = "l" if os.path.islink(path) else "d" if os.path.isdir(path) else "f" if os.path.isfile(path) else "?"
-        add(path[len(top) + 1:], kind, os.readlink(path) if kind == "l" else "")
-data, parts, config = find_parts()
-for link, path in parts.items():
-    if path != link: os.remove(join(top, link)); os.rename(join(top, path), join(top, link))
-    if basename(link) != "pg_wal":
-        with open("cfha-tablespaces", "a") as file: file.write("%s %s\n" % (basename(link), encode(members[link][1])))
-    elif path != link: say("remark lost WAL volume\t" + members[link][1])
-for name in ("postgresql.conf", "conf.d", "pg_ident.conf") if config not in (None, data) else ():
-    if name in children[config] and name not in children[data]: os.rename(join(top, config, name), name)
-for name in os.listdir(join(top, data)): os.rename(join(top, data, name), name)
-`;
-
-/**
  * Reads a tar file from standard input, and exits with the reason if it is no complete and consistent database.
  * Otherwise prints the lines of look/source/placement-facts.ts and state-files.ts.
  * Arguments: tar's option for the compression, the region's version, and `NAME:BYTES` for each other tar file of

@@ -4,12 +4,14 @@ import type { Argv } from '../../../../lib/host/processes/exec.ts';
 import { adaptDataCall } from '../../../../node/data/settings-files.ts';
 import type { RegionContext } from '../../../context.ts';
 import { buildSettingsEdit, serviceUser } from '../../../files/data-directory.ts';
-import { cloneArgv } from '../../../files/source/physical/clone.ts';
-import { compareCopyArgv, recoverArgv } from '../../../files/source/physical/recovery.ts';
-import { carrySettingsArgv } from '../../../files/source/physical/settings.ts';
-import { completeTarArgv } from '../../../files/source/physical/tar-completion.ts';
-import { unpackTarArgv } from '../../../files/source/tar.ts';
-import { buildDumpArgvs } from '../../../files/source/dump.ts';
+import { cloneSourceCall } from '../../../files/source/physical/clone.ts';
+import { compareCopyCall, recoverCopyCall } from '../../../files/source/physical/recovery.ts';
+import { carrySettingsCall } from '../../../files/source/physical/settings-program.ts';
+import { buildCarryRequest } from '../../../files/source/physical/settings.ts';
+import { completeTarCall } from '../../../files/source/physical/tar-completion.ts';
+import { unpackTarCall } from '../../../files/source/physical/tar-unpacking.ts';
+import { compareDumpCall, copyDatabasesCall, copyGlobalsCall, copyPreloadCall } from '../../../files/source/dump.ts';
+import type { ServerCopy } from '../../../files/source/server-copy.ts';
 import type { PrivateServer } from '../../../files/source/clients.ts';
 import type { Remark } from '../../../files/source/remarks.ts';
 import { formatConnectionString, type SourceServer as Server } from '../../../files/source/source-server.ts';
@@ -65,8 +67,19 @@ function buildCommand(context: RegionContext, summary: string, argv: Argv): Comm
   return buildRootCommand(context, summary, asServiceUserArgv(...argv));
 }
 
-function buildClientCommand(context: RegionContext, summary: string, argv: Argv): Command {
-  return { ...buildCommand(context, summary, argv), input: `${context.passwords.source}\n` };
+/** Returns the function that builds the service user's commands for the running server `from`. */
+function createServerCommandBuilder(context: RegionContext, from: Server) {
+  const request: ServerCopy = {
+    server: describeServer(context),
+    source: formatConnectionString(from),
+    password: context.passwords.source,
+    destination: describeDestination(context),
+  };
+  return (summary: string, call: NodeCall<ServerCopy, readonly Remark[]>): Command => ({
+    on: context.layout.first.name,
+    summary: `${summary} ${from.address}`,
+    ...buildMoveCall(call, request, serviceUser),
+  });
 }
 
 function buildTablespaceCommands({ layout }: RegionContext): CopyCommands {
@@ -84,30 +97,28 @@ function buildTablespaceCommands({ layout }: RegionContext): CopyCommands {
 }
 
 function buildDumpCommands(context: RegionContext, from: Server): CopyCommands {
-  const { preload, globals, databases, comparison } = buildDumpArgvs({
-    server: describeServer(context),
-    source: formatConnectionString(from),
-    destination: describeDestination(context),
-  });
+  const build = createServerCommandBuilder(context, from);
   return {
     ...buildTablespaceCommands(context),
-    fill: [buildClientCommand(context, `copy the settings of the preloaded libraries of ${from.address}`, preload)],
+    fill: [build('copy the settings of the preloaded libraries of', copyPreloadCall)],
     load: [
-      buildClientCommand(context, `copy the roles and tablespaces of ${from.address}`, globals),
-      buildClientCommand(context, `copy the databases of ${from.address}`, databases),
-      buildClientCommand(context, `compare the copy with ${from.address}`, comparison),
+      build('copy the roles and tablespaces of', copyGlobalsCall),
+      build('copy the databases of', copyDatabasesCall),
+      build('compare the copy with', compareDumpCall),
     ],
   };
 }
 
 /** Returns the command that makes the source's settings those of the region's instance in `data`. */
 export function buildCarrySettingsCommand(context: RegionContext, data: string): Command {
-  return buildCommand(context, 'carry over the settings of the source', carrySettingsArgv(context, data));
+  const call = buildMoveCall(carrySettingsCall, buildCarryRequest(context, data), serviceUser);
+  return { on: context.layout.first.name, summary: 'carry over the settings of the source', ...call };
 }
 
 /** `copy` fills the directory, and `check` reads the running instance. */
 function buildPhysicalCommands(context: RegionContext, copy: readonly Command[], check: Command): CopyCommands {
-  const { building, bindir, version } = context.layout;
+  const { building, bindir, version, first } = context.layout;
+  const recover = buildGoalCall(recoverCopyCall, { bindir, data: building });
   return {
     ...buildTablespaceCommands(context),
     fill: [
@@ -119,31 +130,29 @@ function buildPhysicalCommands(context: RegionContext, copy: readonly Command[],
         ...buildSettingsEdit(adaptDataCall, { data: building, version }),
       },
     ],
-    recover: [buildRootCommand(context, 'replay the WAL of a base backup', recoverArgv(bindir, building))],
+    recover: [{ on: first.name, summary: 'replay the WAL of a base backup', ...recover }],
     load: [check],
   };
 }
 
 function buildCloneCommands(context: RegionContext, from: Server): CopyCommands {
-  const [server, source] = [describeServer(context), formatConnectionString(from)];
-  const copy = cloneArgv({ ...server, source, destination: describeDestination(context) });
-  return buildPhysicalCommands(
-    context,
-    [buildClientCommand(context, `copy the server at ${from.address}`, copy)],
-    buildClientCommand(context, `compare the copy with ${from.address}`, compareCopyArgv(server, source)),
-  );
+  const build = createServerCommandBuilder(context, from);
+  const copy = build('copy the server at', cloneSourceCall);
+  return buildPhysicalCommands(context, [copy], build('compare the copy with', compareCopyCall));
 }
 
 function buildTarCommands(context: RegionContext, tar: string): CopyCommands {
-  const server = describeServer(context);
-  const completion = completeTarArgv({ ...server, tar, destination: describeDestination(context) });
+  const [server, destination, on] = [describeServer(context), describeDestination(context), context.layout.first.name];
+  const files = { tar, data: server.data, user: serviceUser };
+  const complete = buildMoveCall(completeTarCall, { ...files, bindir: server.bindir, destination });
+  const read = buildMoveCall(compareCopyCall, { server, source: '', password: '', destination }, serviceUser);
   return buildPhysicalCommands(
     context,
     [
-      buildRootCommand(context, `unpack ${tar}`, unpackTarArgv(tar, server.data)),
-      buildRootCommand(context, 'place the tablespaces, and verify the unpacked files', completion),
+      { on, summary: `unpack ${tar}`, ...buildMoveCall(unpackTarCall, files) },
+      { on, summary: 'place the tablespaces, and verify the unpacked files', ...complete },
     ],
-    { ...buildCommand(context, 'read each database of the copy', compareCopyArgv(server, '')), input: '\n' },
+    { on, summary: 'read each database of the copy', ...read },
   );
 }
 

@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { buildSettingsEdit } from '../../../../bootstrap/files/data-directory.ts';
-import { unpackTarArgv } from '../../../../bootstrap/files/source/tar.ts';
+import { unpackTarCall } from '../../../../bootstrap/files/source/physical/tar-unpacking.ts';
 import { OperationalError, type Argv } from '../../../../lib/host/processes/exec.ts';
 import { localExec } from '../../../../lib/host/processes/local.ts';
 import { hashText } from '../../../../lib/host/files/transfer.ts';
@@ -309,7 +309,7 @@ describe('a tar that is brought along', () => {
     );
     await shell(`tar -C "$1" ${options} "$2" ${within}; chmod 600 "$2"`, source(), tar());
   };
-  const unpack = () => run(unpackTarArgv(tar(), data, user));
+  const unpack = (file = tar()) => localExec(buildCallCommand(unpackTarCall, { tar: file, data, user }));
 
   asRoot.it.each([['-cf'], ['-czf'], ['-cjf'], ['-cJf']])(
     '%s is unpacked as the user, from root’s own file',
@@ -366,7 +366,7 @@ describe('a tar that is brought along', () => {
   asRoot.it('is opened by root only where root alone can write', async () => {
     await pack('true');
     await asNobody('ln -s "$2" "$1/backup.tar"', home, tar());
-    expect(await run(unpackTarArgv(join(home, 'backup.tar'), data, user))).toMatchObject({
+    expect(await unpack(join(home, 'backup.tar'))).toMatchObject({
       code: 1,
       stderr: expect.stringContaining(`${user} cannot read`) as unknown,
     });
@@ -377,7 +377,7 @@ describe('a tar that is brought along', () => {
     ['nothing', 'true', /No such file/],
   ])('that is %s is refused and not waited for', async (_, make, because) => {
     await asNobody(make, join(home, 'backup.tar'));
-    expect(await run(unpackTarArgv(join(home, 'backup.tar'), data, user))).toMatchObject({
+    expect(await unpack(join(home, 'backup.tar'))).toMatchObject({
       code: 1,
       stderr: expect.stringMatching(because) as unknown,
     });
@@ -390,11 +390,11 @@ describe('a tar that is brought along', () => {
     const planted = join(folder, 'tmp/backup.tar');
     await shell('cp "$1" "$2"; chmod 644 "$2"', tar(), planted);
     chownSync(planted, 1, 1);
-    expect(await run(unpackTarArgv(planted, data, user))).toMatchObject({
+    expect(await unpack(planted)).toMatchObject({
       code: 1,
       stderr: expect.stringContaining('belongs to uid 1') as unknown,
     });
     chownSync(planted, 0, 0);
-    expect(await run(unpackTarArgv(planted, data, user))).toMatchObject({ code: 0, stderr: '' });
+    expect(await unpack(planted)).toMatchObject({ code: 0, stderr: '' });
   });
 });

@@ -14,7 +14,7 @@ const known: Readonly<Record<string, string>> = {
   'node/data/first-clone.ts': 'its variable `env` has them',
   'lib/postgres/server/promotion-checkpoint.ts': 'its service has them (service-file.ts)',
   'lib/postgres/server/unlogged.ts': 'the caller of its script sets them',
-  'bootstrap/files/source/clients.ts': 'become_client() has them',
+  'bootstrap/files/source/clients.ts': 'tryClient() has them',
   'bootstrap/files/source/physical/clone.ts': 'it reads the server’s own settings, which ours would hide',
   'bootstrap/files/source/source-problem.ts': 'a role of another region’s server, which may not choose them',
   'bootstrap/look/source/answers.ts': 'PostgreSQL 9.2 lacks some of them, and they would hide the server’s own',

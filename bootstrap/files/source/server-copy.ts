@@ -1,0 +1,17 @@
+// The request of the calls that copy a running server into the new instance.
+import { z } from 'zod';
+import { privateServerSchema, toPrivateClient, type Client } from './clients.ts';
+import { destinationSchema } from './tablespaces.ts';
+
+/** `server`: the new instance. `source`: the connection string of the running server. */
+export const serverCopySchema = z
+  .object({ server: privateServerSchema, source: z.string(), password: z.string(), destination: destinationSchema })
+  .readonly();
+
+export type ServerCopy = z.infer<typeof serverCopySchema>;
+
+export type Clients = Readonly<{ source: Client; copy: Client }>;
+
+export function toClients({ server, source, password }: ServerCopy): Clients {
+  return { source: { bindir: server.bindir, connection: source, password }, copy: toPrivateClient(server) };
+}
