@@ -12,13 +12,12 @@ import {
   serves,
   stopServer,
 } from '../../harness/sites/tell.ts';
-import { offerPackages } from '../../harness/testbed/disks/packages.ts';
 import { addressOf } from '../../harness/testbed/layout.ts';
 import { sleep } from '../../harness/testbed/processes.ts';
 import { expect, staysWhile, waitUntil } from '../../harness/waiting.ts';
-import { editConfig, restoreConfig } from './bootstrap/built-pair.ts';
 import type { Case } from './cases.ts';
 import { clockJumps } from './clocks.ts';
+import { behind } from './firewalls.ts';
 
 /** The client must not notice: the longest gap is that of a busy machine. */
 const unnoticed = { level: 'full', gap: 10, lossless: true, manualSteps: '' } as const;
@@ -33,56 +32,8 @@ async function withoutStandby(pair: Pair, work: () => Promise<void>): Promise<vo
   await untilStandby(pair, 'db2');
 }
 
-const systemId = (pair: Pair): Promise<string> => pair.sh('db2', `/usr/lib/postgresql/15/bin/pg_controldata -D ${data} | grep identifier`); // prettier-ignore
-
-/** An administrator's firewall that drops all but ssh and the health check's port, on the first site. */
-const strict = {
-  iptables: `iptables -A INPUT -m conntrack --ctstate ESTABLISHED,RELATED -j ACCEPT; iptables -A INPUT -i lo -j ACCEPT
-iptables -A INPUT -s ${addressOf('db2')} -j ACCEPT; iptables -A INPUT -p tcp -m multiport --dports 22,5480,8008 -j ACCEPT; iptables -P INPUT DROP`,
-  firewalld: `export DEBIAN_FRONTEND=noninteractive; dpkg -i /srv/packages/*.deb >/dev/null; systemctl enable --now firewalld
-firewall-cmd --state; firewall-cmd -q --permanent --zone=trusted --add-source=${addressOf('db2')}
-for port in 5480 8008; do firewall-cmd -q --permanent --add-port=$port/tcp; done; firewall-cmd -q --reload`,
-} as const;
-const lenient = {
-  iptables: 'iptables -P INPUT ACCEPT; iptables -F INPUT',
-  firewalld: 'systemctl disable --now firewalld',
-} as const;
-/** Reloads the rules, so that rules added at runtime are gone. */
-const reload = {
-  iptables: `iptables -F INPUT; ${strict.iptables}; cfha global gate make`,
-  firewalld: 'firewall-cmd -q --reload',
-} as const;
-
-/** How many witnesses reach the port of the first site, as it says. */
-async function reached(pair: Pair): Promise<number | undefined> {
-  const { stdout } = await pair.on('db1', ['cfha', 'global', 'status', '--json']);
-  return (JSON.parse(stdout) as { outside?: { reached: number } }).outside?.reached;
-}
-
-// The sites' own list of packages is torn, for those of a cluster were removed by force: apt would mend that first.
-/** Connected clients notice nothing; new clients are rejected until cfha has opened the port there. */
-function behind(firewall: 'iptables' | 'firewalld'): Case {
-  return {
-    name: `behind ${firewall} that drops all but ssh`, level: 'full', gap: 20, lossless: true, manualSteps: 'install',
-    play: async (pair) => {
-      if (firewall === 'firewalld') await offerPackages(pair.testbed.layout, 'db1', { suite: 'bookworm', names: ['firewalld'], beside: pair.testbed.definition()?.rootfs });
-      await pair.sh('db1', strict[firewall], { timeoutMs: 300_000 });
-      await waitUntil('no witness reaches the port', async () => (await reached(pair)) === 0, 30);
-      await editConfig(pair, 'db1', { gate: { firewall } });
-      pair.say(`   ${(await pair.sh('db1', 'cfha global install')).trim()}`);
-      await waitUntil('all witnesses reach it', async () => (await reached(pair)) === 3, 30);
-      await pair.sh('db1', reload[firewall]);
-      expect((await reached(pair)) === 3, 'after a reload of the rules not all witnesses reach the port');
-      for (const node of sites) await pair.sh(node, 'systemctl stop cfha-global-watch');
-      await waitUntil('the gate is closed for all when its lease is not renewed', async () => (await reached(pair)) === 0, 90);
-      await pair.sh('db1', 'systemctl start cfha-global-watch');
-      await waitUntil('and open again', async () => (await reached(pair)) === 3, 30);
-      await pair.sh('db2', 'systemctl start cfha-global-watch');
-      await restoreConfig(pair, 'db1');
-      await pair.sh('db1', lenient[firewall]);
-    },
-  };
-} // prettier-ignore
+const systemId = (pair: Pair): Promise<string> =>
+  pair.sh('db2', `/usr/lib/postgresql/15/bin/pg_controldata -D ${data} | grep identifier`);
 
 export const faults: readonly Case[] = [
   {
@@ -90,7 +41,7 @@ export const faults: readonly Case[] = [
     name: 'a job on a host that is none of the two',
     play: async (pair) => {
       for (const job of ['pgsql-standby-check-promote', 'pgsql-primary-check-start', 'pgsql-standby-initialize']) {
-        const call = `sed 's/db1/dba/; s/db2/dbb/; s/${addressOf('db1')}/192.0.2.1/; s/${addressOf('db2')}/192.0.2.2/' /etc/cfha/global.yaml >/etc/cfha/wrong.yaml; ${job} --config /etc/cfha/wrong.yaml`; // prettier-ignore
+        const call = `sed 's/db1/dba/; s/db2/dbb/; s/${addressOf('db1')}/192.0.2.1/; s/${addressOf('db2')}/192.0.2.2/' /etc/cfha/global.yaml >/etc/cfha/wrong.yaml; ${job} --config /etc/cfha/wrong.yaml`;
         await isRefused(pair, { node: 'db2', call, code: 1, says: 'This host is neither dba nor dbb' });
       }
     },
@@ -99,15 +50,26 @@ export const faults: readonly Case[] = [
     ...unnoticed,
     name: 'a job on the wrong site, or at the wrong time',
     play: async (pair) => {
-      const refused = (node: 'db1' | 'db2', call: string, says: string) => isRefused(pair, { node, call, code: 1, says }); // prettier-ignore
+      const refused = (node: 'db1' | 'db2', call: string, says: string) =>
+        isRefused(pair, { node, call, code: 1, says });
       await refused('db1', 'pgsql-standby-release', 'db1 has nothing to release');
       await refused('db2', 'pgsql-standby-release', 'db1 is the primary: there is nothing to release');
       await refused('db2', 'pgsql-primary-initialize', 'Not on db1, exiting');
       await refused('db1', 'pgsql-primary-initialize', 'Run pgsql-standby-release on db2 first');
       await refused('db2', 'pgsql-primary-check-start', 'already running locally');
       await refused('db2', 'pgsql-standby-initialize', 'The local database is still running.');
-      await isRefused(pair, { node: 'db1', call: 'cfha global rejoin --yes', code: 2, says: 'db2 is a standby, so there is no primary to follow' }); // prettier-ignore
-      await isRefused(pair, { node: 'db1', call: 'cfha global switchover --yes', code: 2, says: 'db1 is the primary already' }); // prettier-ignore
+      await isRefused(pair, {
+        node: 'db1',
+        call: 'cfha global rejoin --yes',
+        code: 2,
+        says: 'db2 is a standby, so there is no primary to follow',
+      });
+      await isRefused(pair, {
+        node: 'db1',
+        call: 'cfha global switchover --yes',
+        code: 2,
+        says: 'db1 is the primary already',
+      });
     },
   },
   {
@@ -132,7 +94,11 @@ export const faults: readonly Case[] = [
     name: 'data of another system on the second site',
     play: (pair) =>
       withoutStandby(pair, async () => {
-        await pair.sh('db2', `mv ${data} ${data}.away; su -c "/usr/lib/postgresql/15/bin/initdb -D ${data} >/dev/null" postgres`, { timeoutMs: 120_000 }); // prettier-ignore
+        await pair.sh(
+          'db2',
+          `mv ${data} ${data}.away; su -c "/usr/lib/postgresql/15/bin/initdb -D ${data} >/dev/null" postgres`,
+          { timeoutMs: 120_000 },
+        );
         const before = await systemId(pair);
         await isRefused(pair, {
           node: 'db2',
@@ -150,8 +116,16 @@ export const faults: readonly Case[] = [
     play: (pair) =>
       withoutStandby(pair, async () => {
         const before = await systemId(pair);
-        await pair.sh('db2', `mkdir -p /mnt/kept; mount --bind ${parent} /mnt/kept; mount -t tmpfs -o size=100m,mode=755 none ${parent}; chown postgres: ${parent}`); // prettier-ignore
-        await isRefused(pair, { node: 'db2', call: 'pgsql-standby-initialize', code: 1, says: 'are free: the data are unchanged' }); // prettier-ignore
+        await pair.sh(
+          'db2',
+          `mkdir -p /mnt/kept; mount --bind ${parent} /mnt/kept; mount -t tmpfs -o size=100m,mode=755 none ${parent}; chown postgres: ${parent}`,
+        );
+        await isRefused(pair, {
+          node: 'db2',
+          call: 'pgsql-standby-initialize',
+          code: 1,
+          says: 'are free: the data are unchanged',
+        });
         await pair.sh('db2', `umount ${parent} /mnt/kept`);
         expect((await systemId(pair)) === before, 'the data are still there');
       }),
@@ -162,7 +136,7 @@ export const faults: readonly Case[] = [
     play: (pair) =>
       withoutStandby(pair, async () => {
         const before = await systemId(pair);
-        const call = `cfha global standby-initialize & p=$!; while [ ! -e ${data}.cfpgsql-copying/PG_VERSION ]; do kill -0 $p || exit 9; sleep 0.02; done; kill -KILL $p; wait $p`; // prettier-ignore
+        const call = `cfha global standby-initialize & p=$!; while [ ! -e ${data}.cfpgsql-copying/PG_VERSION ]; do kill -0 $p || exit 9; sleep 0.02; done; kill -KILL $p; wait $p`;
         const { code } = await pair.on('db2', ['sh', '-c', `cd /; ${call}`], { timeoutMs: 120_000 });
         expect(code === 137, `it was killed while it copied (${code})`);
         expect((await systemId(pair)) === before, 'the data are still there');
@@ -174,7 +148,13 @@ export const faults: readonly Case[] = [
     name: 'ssh refused before a switchover',
     play: async (pair) => {
       await pair.sh('db1', 'systemctl stop ssh ssh.socket 2>/dev/null || true');
-      const going = () => isRefused(pair, { node: 'db2', call: 'cfha global switchover --yes', code: 2, says: 'db1: cfha sites hand-over: ssh: connect to host' }); // prettier-ignore
+      const going = () =>
+        isRefused(pair, {
+          node: 'db2',
+          call: 'cfha global switchover --yes',
+          code: 2,
+          says: 'db1: cfha sites hand-over: ssh: connect to host',
+        });
       await staysWhile('the first site continues to serve', serves(pair, 'db1'), going);
       await pair.sh('db1', 'systemctl start ssh');
     },
@@ -222,7 +202,11 @@ export const faults: readonly Case[] = [
       await untilServing(pair, 'db2');
       await pair.testbed.power('on', 'db1');
       const said = () => pair.sh('db1', 'cat /var/log/pgsql-primary-check-start.log');
-      await waitUntil('check-start says why it does not start', async () => (await said()).includes('not starting local database'), 60); // prettier-ignore
+      await waitUntil(
+        'check-start says why it does not start',
+        async () => (await said()).includes('not starting local database'),
+        60,
+      );
       await failBack(pair);
     },
   },
@@ -232,10 +216,15 @@ export const faults: readonly Case[] = [
     lossless: false,
     manualSteps: 'rejoin, switchover',
     play: async (pair) => {
-      const sql = async (text: string) => (await pair.sh('db2', `su -c "psql -XAtq vmdb_production" postgres <<'E'\n${text}\nE`, { timeoutMs: 180_000 })).trim(); // prettier-ignore
+      const sql = async (text: string) =>
+        (
+          await pair.sh('db2', `su -c "psql -XAtq vmdb_production" postgres <<'E'\n${text}\nE`, { timeoutMs: 180_000 })
+        ).trim();
       const kept = async () => (await statusOf(pair, 'db2'))?.kept;
       await waitUntil('the standby keeps WAL', async () => typeof (await kept())?.from === 'string', 30);
-      await sql('alter system set wal_keep_size = 0; alter system set max_wal_size = 64; alter system set min_wal_size = 32; select pg_reload_conf();'); // prettier-ignore
+      await sql(
+        'alter system set wal_keep_size = 0; alter system set max_wal_size = 64; alter system set min_wal_size = 32; select pg_reload_conf();',
+      );
       await pair.sh('db2', 'pkill -STOP -f walreceive[r]');
       await sleep(1000); // what the first site acknowledges now, the second never gets
       await pair.sh('db1', `pkill -KILL -u postgres postgres; systemctl stop ${pair.service} || true`);
@@ -253,9 +242,17 @@ export const faults: readonly Case[] = [
       pair.say(said);
       expect(said.includes('Rewinding to') && !said.includes('Taking a base backup'), 'it is rewound, not copied');
       await untilStandby(pair, 'db1');
-      await waitUntil('what it has is kept no more', async () => Number((await kept())?.bytes ?? Infinity) < 100_000_000, 60); // prettier-ignore
+      await waitUntil(
+        'what it has is kept no more',
+        async () => Number((await kept())?.bytes ?? Infinity) < 100_000_000,
+        60,
+      );
       await sql('drop table away1, away2, away3, away4');
-      for (const node of sites) await pair.sh(node, `su -c "psql -XAtq" postgres <<'E'\nalter system reset wal_keep_size; alter system reset max_wal_size; alter system reset min_wal_size; select pg_reload_conf();\nE`); // prettier-ignore
+      for (const node of sites)
+        await pair.sh(
+          node,
+          `su -c "psql -XAtq" postgres <<'E'\nalter system reset wal_keep_size; alter system reset max_wal_size; alter system reset min_wal_size; select pg_reload_conf();\nE`,
+        );
       await backToFirst(pair);
     },
   },
@@ -264,16 +261,26 @@ export const faults: readonly Case[] = [
     name: 'removed from the standby, and installed again',
     play: async (pair) => {
       // Without the gate its port is open, as without cfha: clients are kept out in another way here.
-      await pair.sh('db2', `nft 'add table inet shut; add chain inet shut in { type filter hook input priority 0; }; add rule inet shut in iif != lo ip saddr != ${addressOf('db1')} tcp dport 5432 drop'`); // prettier-ignore
+      await pair.sh(
+        'db2',
+        `nft 'add table inet shut; add chain inet shut in { type filter hook input priority 0; }; add rule inet shut in iif != lo ip saddr != ${addressOf('db1')} tcp dport 5432 drop'`,
+      );
       pair.say(await cfha(pair, 'db2', 'remove --yes'));
-      const left = await pair.sh('db2', `ls /etc/systemd/system /etc/cron.d | grep cfha-global || true; nft list tables | grep cfha_global || true; ip rule | grep sport || true; ls /usr/sbin | grep pgsql- || true; su -c "psql -XAtqc 'select slot_name from pg_replication_slots'" postgres`); // prettier-ignore
+      const left = await pair.sh(
+        'db2',
+        `ls /etc/systemd/system /etc/cron.d | grep cfha-global || true; nft list tables | grep cfha_global || true; ip rule | grep sport || true; ls /usr/sbin | grep pgsql- || true; su -c "psql -XAtqc 'select slot_name from pg_replication_slots'" postgres`,
+      );
       expect(left.trim() === '', `this is left: ${left}`);
       await pair.sh('db2', `systemctl is-active ${pair.service}`);
       expect((await cfha(pair, 'db2', 'remove --yes')).includes('\nNothing to do.'), 'it was done');
       pair.say(await cfha(pair, 'db2', 'install'));
       await pair.sh('db2', 'nft delete table inet shut');
       await untilStandby(pair, 'db2');
-      await waitUntil('WAL is kept again', async () => typeof (await statusOf(pair, 'db2'))?.kept?.from === 'string', 60); // prettier-ignore
+      await waitUntil(
+        'WAL is kept again',
+        async () => typeof (await statusOf(pair, 'db2'))?.kept?.from === 'string',
+        60,
+      );
     },
   },
   {
@@ -287,7 +294,12 @@ export const faults: readonly Case[] = [
       await pair.sh('db1', 'systemctl stop ssh ssh.socket 2>/dev/null || true');
       await isRefused(pair, { node: 'db2', call: 'pgsql-standby-release', code: 1, says: 'ssh root@db1: ' });
       await pair.sh('db1', 'systemctl start ssh');
-      await isRefused(pair, { node: 'db1', call: 'pgsql-primary-initialize', code: 1, says: 'Run pgsql-standby-release on db2 first' }); // prettier-ignore
+      await isRefused(pair, {
+        node: 'db1',
+        call: 'pgsql-primary-initialize',
+        code: 1,
+        says: 'Run pgsql-standby-release on db2 first',
+      });
       await pair.sh('db2', 'pgsql-standby-release', { timeoutMs: 180_000 });
       await pair.sh('db1', 'pgsql-primary-initialize', { timeoutMs: 180_000 });
       await untilServing(pair, 'db1');
@@ -302,12 +314,20 @@ export const faults: readonly Case[] = [
       const sql = async (text: string) => (await pair.sh('db1', `su -c "psql -XAtqc \\"${text}\\"" postgres`)).trim();
       await pair.sh('db1', `mount -t tmpfs -o size=4m,mode=700 none ${archive}; chown postgres: ${archive}`);
       await sql('select pg_switch_wal()');
-      await waitUntil('a WAL file is refused', async () => Number(await sql('select failed_count from pg_stat_archiver')) > 0, 30); // prettier-ignore
+      await waitUntil(
+        'a WAL file is refused',
+        async () => Number(await sql('select failed_count from pg_stat_archiver')) > 0,
+        30,
+      );
       const log = await pair.sh('db1', 'cat /var/log/pgsql-primary-archive-wal.log');
       expect(log.includes(`the copy to ${archive} failed: the file system is full`), 'it says that it is full');
       await sleep(10_000);
       await pair.sh('db1', `umount ${archive}`);
-      await waitUntil('it is kept after all', async () => (await sql('select last_archived_time > last_failed_time from pg_stat_archiver')) === 't', 90); // prettier-ignore
+      await waitUntil(
+        'it is kept after all',
+        async () => (await sql('select last_archived_time > last_failed_time from pg_stat_archiver')) === 't',
+        90,
+      );
     },
   },
 ];
@@ -321,8 +341,12 @@ export const large: Case = {
   openings: { db1: 2, db2: 1 },
   manualSteps: 'rejoin, switchover',
   play: async (pair) => {
-    const sql = (node: 'db1' | 'db2', text: string) => pair.sh(node, `su -c "psql -XAtq vmdb_production" postgres <<'E'\n${text}\nE`, { timeoutMs: 1_800_000 }); // prettier-ignore
-    await sql('db1', `create unlogged table stock as select n, repeat(md5(n::text), 30) t from generate_series(1, 5000000) n`); // prettier-ignore
+    const sql = (node: 'db1' | 'db2', text: string) =>
+      pair.sh(node, `su -c "psql -XAtq vmdb_production" postgres <<'E'\n${text}\nE`, { timeoutMs: 1_800_000 });
+    await sql(
+      'db1',
+      `create unlogged table stock as select n, repeat(md5(n::text), 30) t from generate_series(1, 5000000) n`,
+    );
     await sql('db1', `alter table stock set logged; checkpoint`);
     pair.say(`   ${(await sql('db1', 'select pg_size_pretty(pg_database_size(current_database()))')).trim()}`);
     await untilStandby(pair, 'db2');

@@ -1,39 +1,12 @@
 import { describe, expect, it } from '@jest/globals';
-import type { StatusFacts } from '../../../status/facts/facts.ts';
-import type { ChangePhase } from '../../../status/judge/cluster/ongoing-change.ts';
 import { parseExitReason } from '../../../status/facts/exit-reason.ts';
-import { judgeRegion } from '../../../status/report/region-status.ts';
-import type { FenceEvent } from '../../../lib/pacemaker/fencing/history.ts';
 import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { aNodeView, aView, primary, standby } from '../roles/pretend-view.ts';
-import { formatStatus } from '../../../status/present/status-text.ts';
-import { combineStepTimes } from '../../../status/facts/topics/steps.ts';
 import { buildRegionState } from '../../../status/report/region-state.ts';
 import { primaryState, slot, standbyState } from '../serve/states.ts';
+import { asked, failed, fencing, now, status, stopped } from './pretend-status.ts';
 
-const now = new Date(1_764_050_012_000);
-const asked: StatusFacts = { local: undefined, fencing: undefined, now };
-const stopped = (name: string, changes: Parameters<typeof aNodeView>[1] = {}) =>
-  aNodeView(name, { role: undefined, ...changes });
-const failed: typeof stopped = (name, changes) =>
-  stopped(name, { failures: Infinity, reason: '[STEP_FAILED] the disk is full', ...changes });
 const out = (name: string) => aNodeView(name, { attributes: { 'pg-data-status': 'DISCONNECT' } });
-const justTimed = { db2: { steps: { value: {} } } };
-const status = (changes: Partial<View>, more: Partial<StatusFacts> = {}) => {
-  const view = aView(changes);
-  const facts = { ...asked, steps: combineStepTimes(view, justTimed), ...more };
-  return { ...judgeRegion(view, facts), text: formatStatus(buildRegionState(view, facts).status) };
-};
-
-/** A fencing that ended this number of seconds ago. */
-const fencing = (target: string, result: FenceEvent['status'], secondsAgo = 10): FenceEvent => ({
-  action: 'reboot',
-  target,
-  status: result,
-  client: 'pacemaker-controld.70',
-  origin: 'db1',
-  endedMs: result === 'pending' ? undefined : now.getTime() - secondsAgo * 1000,
-});
 
 const hindered = (code: string) =>
   standby('db2', { attributes: { 'pg-data-status': 'STREAMING|ASYNC', 'pg-obstacle': `${code}: it is so` } });
@@ -64,41 +37,171 @@ describe('cfha status', () => {
   });
 
   const notWell: readonly (readonly [string, Partial<View>, number, RegExp])[] = [
-    ['a standby that does not stream', { nodes: [primary('db1'), aNodeView('db2', { attributes: { 'pg-data-status': 'DISCONNECT' } })] }, 3, /^wait: the return of db2 to streaming/],
-    ['a standby whose replay is paused', { nodes: [primary('db1'), hindered('REPLAY_PAUSED')] }, 3, /pg_wal_replay_resume/],
-    ['a standby with smaller limits', { nodes: [primary('db1'), hindered('LIMITS_BELOW')] }, 3, /cfha standby db2.*Do not resume/],
-    ['a standby with another setting', { nodes: [primary('db1'), hindered('SETTING_OUTRANKS')] }, 3, /remove the setting there/],
+    [
+      'a standby that does not stream',
+      { nodes: [primary('db1'), aNodeView('db2', { attributes: { 'pg-data-status': 'DISCONNECT' } })] },
+      3,
+      /^wait: the return of db2 to streaming/,
+    ],
+    [
+      'a standby whose replay is paused',
+      { nodes: [primary('db1'), hindered('REPLAY_PAUSED')] },
+      3,
+      /pg_wal_replay_resume/,
+    ],
+    [
+      'a standby with smaller limits',
+      { nodes: [primary('db1'), hindered('LIMITS_BELOW')] },
+      3,
+      /cfha standby db2.*Do not resume/,
+    ],
+    [
+      'a standby with another setting',
+      { nodes: [primary('db1'), hindered('SETTING_OUTRANKS')] },
+      3,
+      /remove the setting there/,
+    ],
     ['a standby with what a newer agent records', { nodes: [primary('db1'), hindered('NEW')] }, 3, /explain --on db2/],
-    ['a standby that is gone', { nodes: [primary('db1'), aNodeView('db2', { online: false, role: undefined })] }, 3, /pcs cluster start db2/],
-    ['a node in standby', { nodes: [primary('db1'), aNodeView('db2', { standby: true, role: undefined })] }, 3, /cfha unstandby db2/],
-    ['a node where it failed', { nodes: [primary('db1'), failed('db2')] }, 3, /repair on db2: the disk is full.*cfha cleanup db2/],
-    ['a node where it failed, and nothing is known', { nodes: [primary('db1'), failed('db2', { reason: undefined })] }, 3, /explain --on db2.*cfha cleanup db2/],
-    ['a node whose promotion was refused', { nodes: [primary('db1'), failed('db2', { reason: 'not promotable: x [OUT_OF_DATE]' })] }, 3, /^cfha cleanup db2: it starts as a standby of db1/],
-    ['a node that is being started', { nodes: [primary('db1'), stopped('db2', { pendingOperation: 'start', failures: 1 })] }, 3, /wait/],
-    ['a resource that is disabled', { meta: { 'target-role': 'stopped' }, nodes: [stopped('db1'), stopped('db2')] }, 4, /^pcs resource enable pg-clone$/],
-    ['a resource that is not managed', { meta: { 'is-managed': 'No' }, nodes: [primary('db1'), stopped('db2')] }, 3, /^pcs resource manage pg-clone$/],
-    ['a banned node', { bans: [{ id: 'cli-ban-x', node: 'db2', bans: true, avoids: true }], nodes: [primary('db1'), stopped('db2')] }, 3, /^pcs resource clear pg-clone db2$/],
-    ['a node that a verb keeps away', { bans: [{ id: 'cfha-rejoin', node: 'db2', bans: true, avoids: true }], nodes: [primary('db1'), stopped('db2')] }, 3, /^wait: the command that has set cfha-rejoin/],
+    [
+      'a standby that is gone',
+      { nodes: [primary('db1'), aNodeView('db2', { online: false, role: undefined })] },
+      3,
+      /pcs cluster start db2/,
+    ],
+    [
+      'a node in standby',
+      { nodes: [primary('db1'), aNodeView('db2', { standby: true, role: undefined })] },
+      3,
+      /cfha unstandby db2/,
+    ],
+    [
+      'a node where it failed',
+      { nodes: [primary('db1'), failed('db2')] },
+      3,
+      /repair on db2: the disk is full.*cfha cleanup db2/,
+    ],
+    [
+      'a node where it failed, and nothing is known',
+      { nodes: [primary('db1'), failed('db2', { reason: undefined })] },
+      3,
+      /explain --on db2.*cfha cleanup db2/,
+    ],
+    [
+      'a node whose promotion was refused',
+      { nodes: [primary('db1'), failed('db2', { reason: 'not promotable: x [OUT_OF_DATE]' })] },
+      3,
+      /^cfha cleanup db2: it starts as a standby of db1/,
+    ],
+    [
+      'a node that is being started',
+      { nodes: [primary('db1'), stopped('db2', { pendingOperation: 'start', failures: 1 })] },
+      3,
+      /wait/,
+    ],
+    [
+      'a resource that is disabled',
+      { meta: { 'target-role': 'stopped' }, nodes: [stopped('db1'), stopped('db2')] },
+      4,
+      /^pcs resource enable pg-clone$/,
+    ],
+    [
+      'a resource that is not managed',
+      { meta: { 'is-managed': 'No' }, nodes: [primary('db1'), stopped('db2')] },
+      3,
+      /^pcs resource manage pg-clone$/,
+    ],
+    [
+      'a banned node',
+      { bans: [{ id: 'cli-ban-x', node: 'db2', bans: true, avoids: true }], nodes: [primary('db1'), stopped('db2')] },
+      3,
+      /^pcs resource clear pg-clone db2$/,
+    ],
+    [
+      'a node that a verb keeps away',
+      { bans: [{ id: 'cfha-rejoin', node: 'db2', bans: true, avoids: true }], nodes: [primary('db1'), stopped('db2')] },
+      3,
+      /^wait: the command that has set cfha-rejoin/,
+    ],
     ['a stopped node', { nodes: [primary('db1'), stopped('db2')] }, 3, /^wait: the decision to start db2/],
-    ['a node behind its lock', { nodes: [primary('db1'), aNodeView('db2', { role: undefined, failures: Infinity, reason: '[LOCKED] it was primary' })] }, 3, /former primary/],
-    ['a node behind its lock, of an agent before', { nodes: [primary('db1'), failed('db2', { reason: 'it was primary [LOCKED]' })] }, 3, /former primary/],
-    ['a node behind its lock, whose code is cut off', { nodes: [primary('db1'), failed('db2', { reason: 'it was', attributes: { 'pg-evidence': 'unknown x' } })] }, 3, /cfha unlock db2/],
-    ['a node that is rejoined', { nodes: [primary('db1'), aNodeView('db2', { attributes: { 'pg-rejoin': 'rewind 3145728/9437184 since 1700000000' } })] }, 3, /wait/],
+    [
+      'a node behind its lock',
+      {
+        nodes: [
+          primary('db1'),
+          aNodeView('db2', { role: undefined, failures: Infinity, reason: '[LOCKED] it was primary' }),
+        ],
+      },
+      3,
+      /former primary/,
+    ],
+    [
+      'a node behind its lock, of an agent before',
+      { nodes: [primary('db1'), failed('db2', { reason: 'it was primary [LOCKED]' })] },
+      3,
+      /former primary/,
+    ],
+    [
+      'a node behind its lock, whose code is cut off',
+      { nodes: [primary('db1'), failed('db2', { reason: 'it was', attributes: { 'pg-evidence': 'unknown x' } })] },
+      3,
+      /cfha unlock db2/,
+    ],
+    [
+      'a node that is rejoined',
+      {
+        nodes: [
+          primary('db1'),
+          aNodeView('db2', { attributes: { 'pg-rejoin': 'rewind 3145728/9437184 since 1700000000' } }),
+        ],
+      },
+      3,
+      /wait/,
+    ],
     ['fencing off by its new name', { stonith: false, stonithOption: 'fencing-enabled' }, 3, /fencing-enabled=true/],
     ['fencing off', { stonith: false }, 3, /stonith-enabled=true/],
     ['no fence device', { devices: [] }, 3, /create a fence device/],
     ['a silent fence device', { devices: [{ id: 'f1', failed: true }] }, 3, /cleanup f1/],
-    ['a constraint', { bans: [{ id: 'cli-ban', node: 'db2', bans: true, avoids: true }] }, 3, /constraint delete cli-ban/],
+    [
+      'a constraint',
+      { bans: [{ id: 'cli-ban', node: 'db2', bans: true, avoids: true }] },
+      3,
+      /constraint delete cli-ban/,
+    ],
     ['maintenance mode', { maintenance: true }, 3, /maintenance-mode=false/],
     ['no quorum', { quorate: false }, 3, /all of them are off/],
-    ['no primary, and an election', { parameters: { rep_mode: 'async' }, nodes: [standby('db1'), standby('db2')] }, 4, /wait: the election/],
-    ['no primary, and all are out', { nodes: [out('db1'), out('db2')] }, 4, /failover --to db1 or cfha failover --to db2/],
-    ['no primary, and nothing runs', { nodes: [failed('db1'), failed('db2')] }, 4, /repair on db1: the disk is full.*then cfha cleanup db1/],
-    ['no primary yet', { nodes: [standby('db1', { pendingOperation: 'promote' }), standby('db2')] }, 4, /wait: the promote operation on db1/],
+    [
+      'no primary, and an election',
+      { parameters: { rep_mode: 'async' }, nodes: [standby('db1'), standby('db2')] },
+      4,
+      /wait: the election/,
+    ],
+    [
+      'no primary, and all are out',
+      { nodes: [out('db1'), out('db2')] },
+      4,
+      /failover --to db1 or cfha failover --to db2/,
+    ],
+    [
+      'no primary, and nothing runs',
+      { nodes: [failed('db1'), failed('db2')] },
+      4,
+      /repair on db1: the disk is full.*then cfha cleanup db1/,
+    ],
+    [
+      'no primary yet',
+      { nodes: [standby('db1', { pendingOperation: 'promote' }), standby('db2')] },
+      4,
+      /wait: the promote operation on db1/,
+    ],
     ['two primaries', { nodes: [primary('db1'), primary('db2')] }, 3, /explain/],
-    ['a primary that fails', { nodes: [primary('db1', { failing: true, reason: '[UNANSWERED] hung' }), standby('db2')] }, 4, /./],
+    [
+      'a primary that fails',
+      { nodes: [primary('db1', { failing: true, reason: '[UNANSWERED] hung' }), standby('db2')] },
+      4,
+      /./,
+    ],
     ['the virtual IP elsewhere', { vip: { id: 'vip', address: '10.77.0.100', on: 'db2' } }, 4, /./],
-  ]; // prettier-ignore
+  ];
   it.each(notWell)('is not green with %s', (_, changes, code, todo) => {
     const found = status(changes);
     expect(found).toMatchObject({ code, todo: expect.stringMatching(todo) });
@@ -123,32 +226,50 @@ describe('cfha status', () => {
       write: 'reads only: 3 commits wait for a synchronous standby (SyncRep), the longest for 104 s',
     });
     expect(status({ nodes: [primary('db1'), sync] }, { local: local(1, 0.2) }).write).toMatch(/^yes/);
-  }); // prettier-ignore
+  });
 
   it('supposes it elsewhere, while a synchronous standby is gone and that is not recorded', () => {
-    const gone = (name: string) => standby(name, { online: false, role: undefined, attributes: { 'pg-data-status': 'STREAMING|QUORUM' } });
+    const gone = (name: string) =>
+      standby(name, { online: false, role: undefined, attributes: { 'pg-data-status': 'STREAMING|QUORUM' } });
     const here = standby('db3', { attributes: { 'pg-data-status': 'STREAMING|QUORUM' } });
     const parameters = { rep_mode: 'sync' };
-    expect(status({ parameters, nodes: [primary('db1'), gone('db2')] })).toMatchObject({ code: 4, write: expect.stringMatching(/^reads only.*db2/) });
+    expect(status({ parameters, nodes: [primary('db1'), gone('db2')] })).toMatchObject({
+      code: 4,
+      write: expect.stringMatching(/^reads only.*db2/),
+    });
     const local = { ...primaryState, waiting: { count: 0, seconds: 0 } } as const;
     expect(status({ parameters, nodes: [primary('db1'), gone('db2')] }, { local }).write).toMatch(/^yes/);
-    expect(status({ parameters: { ...parameters, synchronous_standbys: '1' }, nodes: [primary('db1'), gone('db2'), here] }).write).toMatch(/^yes/);
+    expect(
+      status({ parameters: { ...parameters, synchronous_standbys: '1' }, nodes: [primary('db1'), gone('db2'), here] })
+        .write,
+    ).toMatch(/^yes/);
     expect(status({ parameters: { rep_mode: 'async' }, nodes: [primary('db1'), gone('db2')] }).write).toMatch(/^yes/);
-  }); // prettier-ignore
+  });
 
   it('says that the primary has failed, and what Pacemaker waits for', () => {
-    const failing = primary('db1', { failing: true, pendingOperation: 'demote', reason: 'the server is alive but hung: timeout expired [UNANSWERED]' });
-    expect(status({ nodes: [failing, standby('db2')] })).toMatchObject({ code: 4, write: 'no: the primary on db1 has failed: the server is alive but hung: timeout expired; Pacemaker waits for the demote operation' });
-  }); // prettier-ignore
+    const failing = primary('db1', {
+      failing: true,
+      pendingOperation: 'demote',
+      reason: 'the server is alive but hung: timeout expired [UNANSWERED]',
+    });
+    expect(status({ nodes: [failing, standby('db2')] })).toMatchObject({
+      code: 4,
+      write:
+        'no: the primary on db1 has failed: the server is alive but hung: timeout expired; Pacemaker waits for the demote operation',
+    });
+  });
 
   it('says when Pacemaker tries again what it had given up', () => {
     const meta = { 'migration-threshold': '1', 'failure-timeout': 'PT1M' };
-    const says = (failedAt: number, more: Readonly<Record<string, string>> = meta) => status({ meta: more, nodes: [primary('db1'), failed('db2', { failedAt, failures: 1 })] }).failover[0];
+    const says = (failedAt: number, more: Readonly<Record<string, string>> = meta) =>
+      status({ meta: more, nodes: [primary('db1'), failed('db2', { failedAt, failures: 1 })] }).failover[0];
     expect(says(1_764_050_000)).toContain('in about 48 s (failure-timeout)');
     expect(says(1_764_040_000)).toContain('at its next check');
-    expect(says(1_764_050_000, { 'migration-threshold': '1' })).toContain('does not start it there until you run cfha cleanup');
+    expect(says(1_764_050_000, { 'migration-threshold': '1' })).toContain(
+      'does not start it there until you run cfha cleanup',
+    );
     expect(says(1_764_050_000, { 'migration-threshold': '3' })).not.toContain('Pacemaker');
-  }); // prettier-ignore
+  });
 
   it('never names a standby that there is none', () => {
     for (const nodes of [[out('db1'), out('db2')], [stopped('db1'), stopped('db2')], []]) {
@@ -162,9 +283,11 @@ describe('cfha status', () => {
     expect(status({ nodes: [primary('db1'), sync] }).loss).toMatch(/^nothing/);
     const standbys = [{ node: 'db2', bytes: 2_097_152, seconds: 0.5 }];
     expect(status({}, { lags: standbys }).loss).toContain('2 MB that db2');
-    expect(status({}, { lags: [{ node: 'db2', bytes: 0, seconds: undefined }], local: standbyState }).loss).toContain('0 bytes');
+    expect(status({}, { lags: [{ node: 'db2', bytes: 0, seconds: undefined }], local: standbyState }).loss).toContain(
+      '0 bytes',
+    );
     expect(status({}, { local: { ...standbyState, missingBytes: undefined } }).loss).toContain('not measured');
-  }); // prettier-ignore
+  });
 
   it.each([
     ['slots without a limit', { count: 1, limit: '-1' }, {}, 3],
@@ -212,61 +335,30 @@ describe('cfha status', () => {
   });
 });
 
-describe('a change that is under way', () => {
-  const gone = (name: string, changes = {}) => aNodeView(name, { online: false, role: undefined, ...changes });
-  const asyncMode = { parameters: { rep_mode: 'async' } };
-  const steps: readonly (readonly [string, Partial<View>, Partial<StatusFacts>, ChangePhase, string])[] = [
-    ['the primary’s node does not answer', {}, { silent: { db1: 'no answer within 1.5 s' } }, 'detection', 'db1'],
-    ['the primary has just failed', { nodes: [primary('db1', { failing: true, failedAt: 1_764_050_010 }), standby('db2')] }, {}, 'detection', 'db1'],
-    ['the primary is lost and not fenced', { ...asyncMode, nodes: [gone('db1', { lost: true }), standby('db2')] }, {}, 'fencing', 'db1'],
-    ['its fencing runs', { ...asyncMode, nodes: [gone('db1', { lost: true }), standby('db2')] }, { fencing: [fencing('db1', 'pending')] }, 'fencing', 'db1'],
-    ['it is being demoted', { nodes: [primary('db1', { pendingOperation: 'demote' }), standby('db2')] }, {}, 'demotion', 'db1'],
-    ['the election runs', { ...asyncMode, nodes: [gone('db1'), standby('db2')] }, { fencing: [fencing('db1', 'success')] }, 'election', 'db2'],
-    ['the standby is being promoted', { nodes: [gone('db1'), standby('db2', { pendingOperation: 'promote' })] }, {}, 'promotion', 'db2'],
-    ['the fenced node starts again', { nodes: [gone('db1'), primary('db2')] }, { fencing: [fencing('db1', 'success')] }, 'return', 'db1'],
-  ]; // prettier-ignore
-  it.each(steps)('%s', (...[, changes, facts, phase, node]) => {
-    const found = status(changes, facts);
-    expect(found).toMatchObject({
-      change: { phase, node },
-      todo: expect.stringMatching(facts.silent ? /^check that db1 runs/ : /^wait: /),
-    });
-    expect(found.text).toMatch(/^Under way: {14}/);
-    expect(found.failover.join()).not.toContain('pcs cluster start');
-  });
-
-  const problems: readonly (readonly [string, Partial<View>, Partial<StatusFacts>])[] = [
-    ['a healthy region', {}, { fencing: [fencing('db2', 'success')] }],
-    ['a fencing that failed', { nodes: [primary('db2'), gone('db1', { lost: true })] }, { fencing: [fencing('db1', 'failed')] }],
-    ['a node that was fenced an hour ago', { nodes: [gone('db1'), primary('db2')] }, { fencing: [fencing('db1', 'success', 3600)] }],
-    ['maintenance mode', { maintenance: true }, { silent: { db1: 'no answer' } }],
-    ['a partition without quorum', { quorate: false, nodes: [gone('db1', { lost: true }), standby('db2')] }, {}],
-  ]; // prettier-ignore
-  it.each(problems)('is none in %s', (_, changes, facts) => expect(status(changes, facts).change).toBeUndefined());
-
-  it('makes a silent primary not writable at once', () => {
-    expect(status({}, { node: 'db1', silent: { db1: 'no answer within 1.5 s' } })).toMatchObject({
-      code: 4,
-      notWritable: 'SERVER_SILENT',
-      write: 'no: the server on db1 does not answer (no answer within 1.5 s)',
-    });
-  });
-});
-
 describe('cfha status --json', () => {
   it('has figures and codes', () => {
     const view = aView({ nodes: [primary('db1'), standby('db2')], stonith: false });
     const facts = { ...asked, lags: [{ node: 'DB2', bytes: 512, seconds: 0.5 }], fencing: [fencing('db2', 'success')] };
     expect(buildRegionState(view, facts).status).toMatchObject({
-      code: 3, writable: true, not_writable: null, failover_ready: false, primary: 'db1', address: '10.77.0.100', loss_bytes: 512, change: null,
+      code: 3,
+      writable: true,
+      not_writable: null,
+      failover_ready: false,
+      primary: 'db1',
+      address: '10.77.0.100',
+      loss_bytes: 512,
+      change: null,
       write: expect.stringMatching(/^yes, at 10\.77\.0\.100/),
       loss: expect.stringMatching(/^512 bytes that DB2 /),
       failover: [expect.stringMatching(/^no: fencing/)],
       problems: [{ code: 'FENCING_OFF', node: null, todo: 'pcs property set stonith-enabled=true' }],
-      nodes: [{ name: 'db1', role: 'primary', lag_bytes: null }, { name: 'db2', role: 'standby', answers: true, lag_bytes: 512, lag_seconds: 0.5, failures: 0 }],
+      nodes: [
+        { name: 'db1', role: 'primary', lag_bytes: null },
+        { name: 'db2', role: 'standby', answers: true, lag_bytes: 512, lag_seconds: 0.5, failures: 0 },
+      ],
       fencing: { enabled: false, last: { target: 'db2', status: 'success', ended: '2025-11-25T05:53:22.000Z' } },
     });
-  }); // prettier-ignore
+  });
 });
 
 describe('what an agent told', () => {

@@ -1,15 +1,7 @@
 // What a site does in each situation: every step with its values, and every line of the log.
 import { describe, expect, it } from '@jest/globals';
-import type { Decision, Facts, LogLine, Step } from '../../../../sites/rules/facts.ts';
+import type { Facts, LogLine, Step } from '../../../../sites/rules/facts.ts';
 import { isSiteEligible, findSituation } from '../../../../sites/rules/classification.ts';
-import {
-  decideCheckAccess,
-  decideCheckPromote,
-  decideCheckStart,
-  decidePrimaryInitialize,
-  decideStandbyInitialize,
-  decideStandbyRelease,
-} from '../../../../sites/rules/job-rules.ts';
 import { formatLogLine } from '../../../../sites/rules/log-line.ts';
 import { findFailoverObstacle, planRejoin, findSwitchoverObstacle } from '../../../../sites/rules/role-change.ts';
 import { isFailureCountDue } from '../../../../sites/rules/look-schedule.ts';
@@ -27,7 +19,12 @@ import { rejoinWarning } from '../../../../sites/rules/loss/rejoin-warning.ts';
 
 const free = allSay({ epoch: 1, holder: 'first', waitMs: 0 });
 const promoted = { answers: true, inRecovery: false, timeline: 2, systemId: '7', position: 100n } as const;
-const state = (epoch: number, requested: number = epoch, followed = 0, failures = 0) => ({ epoch, requested, followed, failures }); // prettier-ignore
+const state = (epoch: number, requested: number = epoch, followed = 0, failures = 0) => ({
+  epoch,
+  requested,
+  followed,
+  failures,
+});
 const down: Facts = { ...aStandby, other: silent, streams: false, state: state(0, 0, 1, 1), reports: free };
 const save = (changes: Partial<Facts['state']>): Step => ({ do: 'save state', state: changes });
 const closing: readonly Step[] = [
@@ -50,35 +47,186 @@ const atLimit = (text: string): readonly LogLine[] => [isDown, ['INFO', `2 failu
 type Row = readonly [title: string, facts: Facts, log: readonly LogLine[], steps: readonly Step[]];
 
 const rows: readonly Row[] = [
-  ['makes a gate that is not there', { ...aPrimary, gate: 'absent' }, [['WARNING', 'The gate (packet filter) is missing: creating it, closed']], [{ do: 'make gate' }]],
-  ['closes an open gate before a stopped server', { ...aPrimary, server: 'stopped' }, [['DEBUG', 'PostgreSQL is not running locally.']], closing],
-  ['closes no gate twice', { ...aPrimary, server: 'starting', gate: 'closed' }, [['DEBUG', 'PostgreSQL is not running locally.']], []],
-  ['lets the lease of a hung server expire', { ...aPrimary, server: 'hung' }, [['WARNING', 'The local database does not answer: its lease is not renewed.']], []],
-  ['only reports a hung server without witnesses', { ...aPrimary, server: 'hung', reports: undefined }, [['WARNING', 'The local database does not answer.']], []],
-  ['renews its lease', aPrimary, [['INFO', "I'm already the primary, nothing to do."]], [{ do: 'renew lease', epoch: 1 }]],
-  ['renews its lease beside a rogue primary', { ...aPrimary, other: promoted }, [['ERROR', formatOtherRogueWarning(aPrimary)]], [{ do: 'renew lease', epoch: 1 }]],
-  ['leaves an open gate open without witnesses', { ...aPrimary, reports: undefined }, [['INFO', "I'm already the primary, nothing to do."]], []],
-  ['opens its gate without witnesses', { ...aPrimary, reports: undefined, gate: 'closed' }, [['INFO', 'Opening port']], [{ do: 'open gate' }]],
-  ['acquires the first epoch', { ...aPrimary, state: state(0), reports: allSay({ epoch: 0, holder: undefined, waitMs: 0 }) }, [['INFO', 'Beginning the first epoch, 1']], [...request(1), { do: 'renew lease', epoch: 1 }]],
-  ['uses an epoch that was granted', { ...aPrimary, state: state(0, 1) }, [['INFO', 'The voters have granted epoch 1 to this site: continuing with it']], [save({ epoch: 1 }), { do: 'renew lease', epoch: 1 }]],
+  [
+    'makes a gate that is not there',
+    { ...aPrimary, gate: 'absent' },
+    [['WARNING', 'The gate (packet filter) is missing: creating it, closed']],
+    [{ do: 'make gate' }],
+  ],
+  [
+    'closes an open gate before a stopped server',
+    { ...aPrimary, server: 'stopped' },
+    [['DEBUG', 'PostgreSQL is not running locally.']],
+    closing,
+  ],
+  [
+    'closes no gate twice',
+    { ...aPrimary, server: 'starting', gate: 'closed' },
+    [['DEBUG', 'PostgreSQL is not running locally.']],
+    [],
+  ],
+  [
+    'lets the lease of a hung server expire',
+    { ...aPrimary, server: 'hung' },
+    [['WARNING', 'The local database does not answer: its lease is not renewed.']],
+    [],
+  ],
+  [
+    'only reports a hung server without witnesses',
+    { ...aPrimary, server: 'hung', reports: undefined },
+    [['WARNING', 'The local database does not answer.']],
+    [],
+  ],
+  [
+    'renews its lease',
+    aPrimary,
+    [['INFO', "I'm already the primary, nothing to do."]],
+    [{ do: 'renew lease', epoch: 1 }],
+  ],
+  [
+    'renews its lease beside a rogue primary',
+    { ...aPrimary, other: promoted },
+    [['ERROR', formatOtherRogueWarning(aPrimary)]],
+    [{ do: 'renew lease', epoch: 1 }],
+  ],
+  [
+    'leaves an open gate open without witnesses',
+    { ...aPrimary, reports: undefined },
+    [['INFO', "I'm already the primary, nothing to do."]],
+    [],
+  ],
+  [
+    'opens its gate without witnesses',
+    { ...aPrimary, reports: undefined, gate: 'closed' },
+    [['INFO', 'Opening port']],
+    [{ do: 'open gate' }],
+  ],
+  [
+    'acquires the first epoch',
+    { ...aPrimary, state: state(0), reports: allSay({ epoch: 0, holder: undefined, waitMs: 0 }) },
+    [['INFO', 'Beginning the first epoch, 1']],
+    [...request(1), { do: 'renew lease', epoch: 1 }],
+  ],
+  [
+    'uses an epoch that was granted',
+    { ...aPrimary, state: state(0, 1) },
+    [['INFO', 'The voters have granted epoch 1 to this site: continuing with it']],
+    [save({ epoch: 1 }), { do: 'renew lease', epoch: 1 }],
+  ],
   ['follows a primary', aStandby, [['DEBUG', 'Primary db1 is up, nothing to do.']], []],
-  ['closes the gate of a standby', { ...aStandby, gate: 'open' }, [['DEBUG', 'Primary db1 is up, nothing to do.']], closing],
-  ['saves the epoch that it follows, and forgets failures', { ...aStandby, state: state(0, 0, 0, 1) }, [['INFO', 'Resetting failure count to 0']], [save({ failures: 0 }), save({ followed: 1 })]],
-  ['follows no epoch without its WAL', { ...aStandby, streams: false, state: state(0) }, [['DEBUG', 'Primary db1 is up, nothing to do.']], []],
-  ['reports two standbys', { ...aStandby, other: aPrimary.other, gate: 'open' }, [['WARNING', 'db1 answers, but it is a standby as well. No site is the primary: run cfha sites failover on one of the two']], closing],
-  ['counts a failed check', { ...down, state: state(0, 0, 1) }, [isDown, ['INFO', 'Current failure count 1 less than threshold 2, waiting']], [save({ failures: 1 })]],
-  ['is not promoted by failed checks as the first site', { ...down, site: 'first' }, [['INFO', 'db2 is down: connect ETIMEDOUT'], ['INFO', 'Only an administrator promotes the first site: run cfha sites failover']], [save({ failures: 2 })]],
+  [
+    'closes the gate of a standby',
+    { ...aStandby, gate: 'open' },
+    [['DEBUG', 'Primary db1 is up, nothing to do.']],
+    closing,
+  ],
+  [
+    'saves the epoch that it follows, and forgets failures',
+    { ...aStandby, state: state(0, 0, 0, 1) },
+    [['INFO', 'Resetting failure count to 0']],
+    [save({ failures: 0 }), save({ followed: 1 })],
+  ],
+  [
+    'follows no epoch without its WAL',
+    { ...aStandby, streams: false, state: state(0) },
+    [['DEBUG', 'Primary db1 is up, nothing to do.']],
+    [],
+  ],
+  [
+    'reports two standbys',
+    { ...aStandby, other: aPrimary.other, gate: 'open' },
+    [
+      [
+        'WARNING',
+        'db1 answers, but it is a standby as well. No site is the primary: run cfha sites failover on one of the two',
+      ],
+    ],
+    closing,
+  ],
+  [
+    'counts a failed check',
+    { ...down, state: state(0, 0, 1) },
+    [isDown, ['INFO', 'Current failure count 1 less than threshold 2, waiting']],
+    [save({ failures: 1 })],
+  ],
+  [
+    'is not promoted by failed checks as the first site',
+    { ...down, site: 'first' },
+    [
+      ['INFO', 'db2 is down: connect ETIMEDOUT'],
+      ['INFO', 'Only an administrator promotes the first site: run cfha sites failover'],
+    ],
+    [save({ failures: 2 })],
+  ],
   ['is promoted at the limit', down, atLimit('promoting myself to primary'), [...request(2), ...promotion(2)]],
-  ['waits for the rest of a short lease', { ...down, reports: allSay({ epoch: 1, holder: 'first', waitMs: 1500 }) }, atLimit('promoting myself to primary'), [{ do: 'wait', ms: 1595 }, ...request(2), ...promotion(2, 3500)]],
-  ['does not wait for a longer lease', { ...down, reports: allSay({ epoch: 1, holder: 'first', waitMs: 1501 }) }, atLimit('waiting 1501 ms until the other site’s lease has expired'), [save({ failures: 2 })]],
-  ['waits for witnesses that disagree', { ...down, reports: { ...allSay({ epoch: 1, holder: 'first', waitMs: 0 }), witnesses: [1, 2, 3].map((epoch) => ({ epoch, holder: 'first' as const, renewed: true, waitMs: 0 })) } }, atLimit('but the witnesses disagree about the last primary: not promoting myself'), [save({ failures: 2 })]],
-  ['waits for more witnesses', { ...down, reports: allSay(undefined) }, atLimit('but too few witnesses answer, or this site’s own voter does not: not promoting myself'), [save({ failures: 2 })]],
-  ['is not promoted if it has not followed the last primary', { ...down, state: state(0, 0, 0, 1) }, atLimit('but this site has not streamed from the last primary, so an administrator must decide: run cfha sites failover, which gives up the commits that only that primary has'), []],
-  ['is promoted at the limit without witnesses', { ...down, reports: undefined, state: state(4, 4, 1, 1) }, atLimit('promoting myself to primary'), [save({ epoch: 5 }), { do: 'promote', loss: aStandby.loss }, save({ failures: 0 }), { do: 'open gate' }]],
-  ['continues a promotion that was interrupted', { ...down, state: state(0, 2, 1, 1), reports: allSay({ epoch: 2, holder: 'second', waitMs: 0 }) }, [['INFO', 'Continuing an interrupted promotion']], [save({ epoch: 2 }), ...promotion(2)]],
-  ['stops for a later epoch', { ...aPrimary, other: promoted, reports: allSay({ epoch: 2, holder: 'second', waitMs: 0 }) }, [['ERROR', `db2 is the primary now. Stopping the local database; run cfha sites rejoin here. ${rejoinWarning}`]], [...closing, { do: 'stop server' }, { do: 'start at boot', enabled: false }]],
-  ['stops for a later timeline without witnesses', { ...aPrimary, reports: undefined, other: promoted }, [['ERROR', `db2 answers as the primary of a later timeline, and the pair has no witnesses: stopping the local database. Run cfha sites rejoin here. ${rejoinWarning}.`]], [...closing, { do: 'stop server' }]],
-]; // prettier-ignore
+  [
+    'waits for the rest of a short lease',
+    { ...down, reports: allSay({ epoch: 1, holder: 'first', waitMs: 1500 }) },
+    atLimit('promoting myself to primary'),
+    [{ do: 'wait', ms: 1595 }, ...request(2), ...promotion(2, 3500)],
+  ],
+  [
+    'does not wait for a longer lease',
+    { ...down, reports: allSay({ epoch: 1, holder: 'first', waitMs: 1501 }) },
+    atLimit('waiting 1501 ms until the other site’s lease has expired'),
+    [save({ failures: 2 })],
+  ],
+  [
+    'waits for witnesses that disagree',
+    {
+      ...down,
+      reports: {
+        ...allSay({ epoch: 1, holder: 'first', waitMs: 0 }),
+        witnesses: [1, 2, 3].map((epoch) => ({ epoch, holder: 'first' as const, renewed: true, waitMs: 0 })),
+      },
+    },
+    atLimit('but the witnesses disagree about the last primary: not promoting myself'),
+    [save({ failures: 2 })],
+  ],
+  [
+    'waits for more witnesses',
+    { ...down, reports: allSay(undefined) },
+    atLimit('but too few witnesses answer, or this site’s own voter does not: not promoting myself'),
+    [save({ failures: 2 })],
+  ],
+  [
+    'is not promoted if it has not followed the last primary',
+    { ...down, state: state(0, 0, 0, 1) },
+    atLimit(
+      'but this site has not streamed from the last primary, so an administrator must decide: run cfha sites failover, which gives up the commits that only that primary has',
+    ),
+    [],
+  ],
+  [
+    'is promoted at the limit without witnesses',
+    { ...down, reports: undefined, state: state(4, 4, 1, 1) },
+    atLimit('promoting myself to primary'),
+    [save({ epoch: 5 }), { do: 'promote', loss: aStandby.loss }, save({ failures: 0 }), { do: 'open gate' }],
+  ],
+  [
+    'continues a promotion that was interrupted',
+    { ...down, state: state(0, 2, 1, 1), reports: allSay({ epoch: 2, holder: 'second', waitMs: 0 }) },
+    [['INFO', 'Continuing an interrupted promotion']],
+    [save({ epoch: 2 }), ...promotion(2)],
+  ],
+  [
+    'stops for a later epoch',
+    { ...aPrimary, other: promoted, reports: allSay({ epoch: 2, holder: 'second', waitMs: 0 }) },
+    [['ERROR', `db2 is the primary now. Stopping the local database; run cfha sites rejoin here. ${rejoinWarning}`]],
+    [...closing, { do: 'stop server' }, { do: 'start at boot', enabled: false }],
+  ],
+  [
+    'stops for a later timeline without witnesses',
+    { ...aPrimary, reports: undefined, other: promoted },
+    [
+      [
+        'ERROR',
+        `db2 answers as the primary of a later timeline, and the pair has no witnesses: stopping the local database. Run cfha sites rejoin here. ${rejoinWarning}.`,
+      ],
+    ],
+    [...closing, { do: 'stop server' }],
+  ],
+];
 
 describe('a site', () => {
   it.each(rows)('%s', (_, facts, log, steps) => expect(decideSiteSteps(facts)).toEqual({ exit: 0, log, steps }));
@@ -100,23 +248,37 @@ describe('a site', () => {
 
 describe('the situation', () => {
   it('of a primary is not its first epoch if a voter has recorded one', () => {
-    const fresh: Facts = { ...aPrimary, state: state(0, 1), reports: allSay({ epoch: 0, holder: undefined, waitMs: 0 }) };
-    const with_ = (changes: Partial<NonNullable<Facts['reports']>>) => findSituation({ ...fresh, reports: { ...allSay({ epoch: 0, holder: undefined, waitMs: 0 }), ...changes } });
+    const fresh: Facts = {
+      ...aPrimary,
+      state: state(0, 1),
+      reports: allSay({ epoch: 0, holder: undefined, waitMs: 0 }),
+    };
+    const with_ = (changes: Partial<NonNullable<Facts['reports']>>) =>
+      findSituation({ ...fresh, reports: { ...allSay({ epoch: 0, holder: undefined, waitMs: 0 }), ...changes } });
     const at = (epoch: number, holder: 'first' | 'second') => ({ epoch, holder, renewed: true, waitMs: 0 });
     expect(findSituation(fresh)).toBe('first epoch');
     expect([with_({ own: at(1, 'first') }), with_({ own: undefined })]).toEqual(['first epoch', 'first epoch']);
     for (const report of [at(2, 'first'), at(1, 'second')])
-      expect([with_({ own: report }), with_({ other: report }), with_({ witnesses: [undefined, undefined, report] })]).toEqual(Array(3).fill('primary'));
+      expect([
+        with_({ own: report }),
+        with_({ other: report }),
+        with_({ witnesses: [undefined, undefined, report] }),
+      ]).toEqual(Array(3).fill('primary'));
     expect(findSituation({ ...fresh, state: state(1) })).toBe('primary');
   });
 
   it('of a standby allows a promotion if it followed the last epoch, or only requested it', () => {
-    const may = (own: Facts['state'], epoch: number, holder: 'first' | 'second' = 'first') => isSiteEligible({ ...down, state: own }, { epoch, holder });
+    const may = (own: Facts['state'], epoch: number, holder: 'first' | 'second' = 'first') =>
+      isSiteEligible({ ...down, state: own }, { epoch, holder });
     expect([may(state(0, 0, 3), 3), may(state(0, 0, 2), 3), may(state(0), 0)]).toEqual([true, false, true]);
-    expect([may(state(1, 3), 3, 'second'), may(state(1, 2), 3, 'second'), may(state(3, 3), 3, 'second')]).toEqual([true, false, false]);
+    expect([may(state(1, 3), 3, 'second'), may(state(1, 2), 3, 'second'), may(state(3, 3), 3, 'second')]).toEqual([
+      true,
+      false,
+      false,
+    ]);
     expect(may(state(1, 3), 3, 'first')).toBe(false);
   });
-}); // prettier-ignore
+});
 
 describe('a later primary there', () => {
   const alone: Facts = { ...aPrimary, reports: undefined, other: promoted };
@@ -125,7 +287,11 @@ describe('a later primary there', () => {
     const there = (changes: Partial<Facts>) => isOtherPrimaryPromotedLater({ ...alone, ...changes });
     expect([there({}), there({ timeline: 2 }), there({ timeline: 2, site: 'second' })]).toEqual([true, false, true]);
     expect([there({ timeline: 3, site: 'second' }), there({ timeline: undefined })]).toEqual([false, true]);
-    expect([there({ reports: free }), there({ other: silent }), there({ systemId: '8' })]).toEqual([false, false, false]);
+    expect([there({ reports: free }), there({ other: silent }), there({ systemId: '8' })]).toEqual([
+      false,
+      false,
+      false,
+    ]);
     expect(there({ other: { ...promoted, inRecovery: true } })).toBe(false);
     expect(there({ timeline: undefined, other: { ...promoted, timeline: 1 } })).toBe(true);
   });
@@ -133,65 +299,39 @@ describe('a later primary there', () => {
   it('with witnesses has a later epoch, and answers', () => {
     const later = allSay({ epoch: 2, holder: 'second', waitMs: 0 });
     const there = (changes: Partial<Facts>) => isSupersededByOtherSite({ ...alone, reports: later, ...changes });
-    expect([there({}), there({ reports: free }), there({ reports: undefined }), there({ other: silent })]).toEqual([true, false, false, false]);
+    expect([there({}), there({ reports: free }), there({ reports: undefined }), there({ other: silent })]).toEqual([
+      true,
+      false,
+      false,
+      false,
+    ]);
   });
 
   it('makes a promoted standby a rogue if it followed that epoch', () => {
     const rogue = (changes: Partial<Facts>) => isRogue({ ...aStandby, server: 'primary', ...changes });
-    expect([rogue({}), rogue({ server: 'standby' }), rogue({ reports: undefined }), rogue({ state: state(1, 1, 1) })]).toEqual([true, false, false, false]);
+    expect([
+      rogue({}),
+      rogue({ server: 'standby' }),
+      rogue({ reports: undefined }),
+      rogue({ state: state(1, 1, 1) }),
+    ]).toEqual([true, false, false, false]);
     expect(rogue({ reports: allSay(undefined) })).toBe(false);
     const later = allSay({ epoch: 2, holder: 'first', waitMs: 0 });
-    expect([rogue({ reports: later, state: state(1, 1, 1) }), rogue({ reports: later, state: state(1, 1, 2) })]).toEqual([false, true]);
+    expect([
+      rogue({ reports: later, state: state(1, 1, 1) }),
+      rogue({ reports: later, state: state(1, 1, 2) }),
+    ]).toEqual([false, true]);
   });
 
   it('is none for the holder of the last epoch', () => {
     const holds = (changes: Partial<Facts>) => holdsLastEpoch({ ...aPrimary, ...changes });
-    expect([holds({}), holds({ site: 'second' }), holds({ state: state(2) }), holds({ reports: undefined })]).toEqual([true, false, false, false]);
+    expect([holds({}), holds({ site: 'second' }), holds({ state: state(2) }), holds({ reports: undefined })]).toEqual([
+      true,
+      false,
+      false,
+      false,
+    ]);
   });
-}); // prettier-ignore
-
-describe('the jobs', () => {
-  const start: Step = { do: 'start server' };
-  const block: Step = { do: 'close gate', because: expect.any(String) as unknown as string };
-  const stopped: Facts = { ...aPrimary, server: 'stopped', gate: 'closed' };
-  const second: Facts = { ...aPrimary, site: 'second', other: silent };
-  const fresh: Facts = { ...aStandby, server: 'stopped', startsAs: 'nothing' };
-  const there: Facts['other'] = promoted;
-  const done = (line: LogLine, ...steps: readonly Step[]): Decision => ({ exit: 0, log: [line], steps });
-  const refused = (...log: readonly LogLine[]): Decision => ({ exit: 1, log, steps: [] });
-  const notRunning: LogLine = ['WARNING', 'PostgreSQL is not running locally, exiting.'];
-  const blocking: LogLine = ['INFO', 'Blocking incoming connections'];
-
-  it.each<[string, () => Decision, Decision]>([
-    ['check-start on the second site without witnesses', () => decideCheckStart({ ...stopped, site: 'second', reports: undefined }, '/p'), refused(['INFO', 'Not on db1, exiting'])],
-    ['check-start without a password file', () => decideCheckStart({ ...stopped, passfile: 'missing' }, '/p'), refused(['ERROR', 'Please create /p'])],
-    ['check-start with an open password file', () => decideCheckStart({ ...stopped, passfile: 'open to others' }, '/p'), refused(['ERROR', expect.stringMatching(/^\/p must belong .*\(chmod 600\)$/) as unknown as string])],
-    ['check-start of a running server', () => decideCheckStart(aPrimary, '/p'), refused(['WARNING', 'PostgreSQL is already running locally, exiting'])],
-    ['check-start without data', () => decideCheckStart({ ...stopped, startsAs: 'nothing' }, '/p'), refused(['ERROR', 'This site has no data directory. If the other site is the primary, run cfha sites rejoin --clone'])],
-    ['check-start beside a primary that no witness confirms', () => decideCheckStart({ ...stopped, other: there }, '/p'), done(['WARNING', 'db2 is running as primary, and no majority of the witnesses confirms it: starting local database; its port stays closed to clients until the lease is renewed'], start)],
-    ['check-access on the first site', () => decideCheckAccess(aPrimary, 5432), done(['INFO', 'Not on db2, exiting'])],
-    ['check-access on a standby', () => decideCheckAccess(aStandby, 5432), done(['INFO', 'Running as standby, not opening port 5432'])],
-    ['check-access without a server', () => decideCheckAccess({ ...second, server: 'hung' }, 5432), refused(notRunning)],
-    ['check-access with an open gate', () => decideCheckAccess(second, 5432), done(['WARNING', 'Port 5432 already open'])],
-    ['check-promote on the first site', () => decideCheckPromote(aPrimary, '/p'), done(['INFO', 'Not on db2, exiting'])],
-    ['check-promote of a server that starts', () => decideCheckPromote({ ...aStandby, server: 'starting' }, '/p'), refused(notRunning)],
-    ['check-promote of a stopped server', () => decideCheckPromote({ ...aStandby, server: 'stopped' }, '/p'), refused(notRunning)],
-    ['standby-initialize on the first site', () => decideStandbyInitialize({ ...fresh, site: 'first' }, '/p'), done(['INFO', 'Not on db2, exiting'])],
-    ['standby-initialize of a running server', () => decideStandbyInitialize(aStandby, '/p'), refused(['ERROR', 'The local database is still running.'], ['ERROR', 'Please verify that db1 is the current primary, and then stop the local database.'])],
-    ['standby-initialize without a primary', () => decideStandbyInitialize({ ...fresh, other: silent }, '/p'), refused(['ERROR', 'Cannot connect to db1: connect ETIMEDOUT'])],
-    ['standby-initialize beside a standby', () => decideStandbyInitialize({ ...fresh, other: aPrimary.other }, '/p'), refused(['ERROR', 'db1 is a standby, not the primary: there is nothing to copy'])],
-    ['standby-initialize', () => decideStandbyInitialize(fresh, '/p'), done(['INFO', 'Overwriting database files with backup from primary'], { do: 'make gate' })],
-    ['standby-release on the first site', () => decideStandbyRelease(aPrimary), refused(['ERROR', 'Not on db2: db1 has nothing to release'])],
-    ['standby-release beside a primary', () => decideStandbyRelease({ ...second, other: there }), refused(['ERROR', 'db1 is the primary: there is nothing to release'])],
-    ['standby-release beside a standby', () => decideStandbyRelease({ ...second, other: aPrimary.other }), done(blocking, block, { do: 'end sessions' })],
-    ['standby-release of a standby', () => decideStandbyRelease({ ...second, server: 'standby' }), refused(['ERROR', 'The local database is not running as primary (standby): there is nothing to release'])],
-    ['standby-release of a stopped standby', () => decideStandbyRelease({ ...second, server: 'stopped', startsAs: 'standby' }), refused(['ERROR', 'The local database is not running as primary (stopped): there is nothing to release'])],
-    ['standby-release after an earlier call', () => decideStandbyRelease({ ...second, server: 'stopped' }), done(blocking, block)],
-    ['primary-initialize on the second site', () => decidePrimaryInitialize(aStandby, undefined), refused(['ERROR', 'Not on db1, exiting'])],
-    ['primary-initialize without a backup', () => decidePrimaryInitialize(stopped, '/b'), refused(['ERROR', 'Cannot find database backup /b'], ['ERROR', 'Run pgsql-standby-release on db2 first'])],
-    ['primary-initialize beside a server', () => decidePrimaryInitialize(stopped, undefined), refused(['ERROR', 'db2 is still running, not starting local database'])],
-    ['primary-initialize', () => decidePrimaryInitialize({ ...stopped, other: silent }, undefined), done(['INFO', 'Overwriting database files with backup from standby'], { do: 'make gate' })],
-  ])('%s', (_, decided, expected) => expect(decided()).toEqual(expected)); // prettier-ignore
 });
 
 it('a line of the log has the month of the reference', () => {
@@ -209,20 +349,30 @@ it('a look counts failures from nine tenths of an interval on', () => {
 
 describe('the files of a host', () => {
   const wanted = { cfha: '/c', service: 'pg', hasWitnesses: true, cron: false };
-  const paths = (files: ReturnType<typeof listHostFiles>) => files.map(({ path }) => path.slice(path.lastIndexOf('/') + 1));
+  const paths = (files: ReturnType<typeof listHostFiles>) =>
+    files.map(({ path }) => path.slice(path.lastIndexOf('/') + 1));
   const common = ['cfha-global-prune.service', 'cfha-global-prune.timer', 'cfha-global'];
 
   it('are those of its role', () => {
-    expect(paths(listHostFiles({ ...wanted, host: 'first' }))).toEqual(['cfha-global-gate.service', 'cfha-global-keeper.service', 'cfha-global-watch.service', 'cfha-global-check-start.service', ...common]);
-    expect(listHostFiles({ ...wanted, host: 'second', cron: true }).map(({ path }) => path)).toContain('/etc/cron.d/cfha-global');
+    expect(paths(listHostFiles({ ...wanted, host: 'first' }))).toEqual([
+      'cfha-global-gate.service',
+      'cfha-global-keeper.service',
+      'cfha-global-watch.service',
+      'cfha-global-check-start.service',
+      ...common,
+    ]);
+    expect(listHostFiles({ ...wanted, host: 'second', cron: true }).map(({ path }) => path)).toContain(
+      '/etc/cron.d/cfha-global',
+    );
     expect(listPossibleHostFiles(wanted)).toHaveLength(9);
   });
 
   it('start the voter in a sandbox that may write its record only', () => {
     const keeper = listHostFiles({ ...wanted, host: 'witness' })[0]?.text;
-    for (const line of ['ReadWritePaths=-/var/lib/cfha', 'ProtectHome=read-only', 'ProtectProc=invisible']) expect(keeper).toContain(`${line}\n`);
+    for (const line of ['ReadWritePaths=-/var/lib/cfha', 'ProtectHome=read-only', 'ProtectProc=invisible'])
+      expect(keeper).toContain(`${line}\n`);
   });
-}); // prettier-ignore
+});
 
 describe('a change of roles', () => {
   const away: Facts = { ...aPrimary, server: 'stopped', gate: 'closed', other: promoted };
@@ -237,15 +387,18 @@ describe('a change of roles', () => {
   it('hands over with up to 16 MB to send', () => {
     const most = 16n * 1_048_576n;
     expect(findSwitchoverObstacle(aStandby, most)).toBeUndefined();
-    expect(findSwitchoverObstacle(aStandby, most + 1n)).toMatch(/^db2 is 16777217 bytes behind, .* shows a lag below 16777216 bytes$/);
+    expect(findSwitchoverObstacle(aStandby, most + 1n)).toMatch(
+      /^db2 is 16777217 bytes behind, .* shows a lag below 16777216 bytes$/,
+    );
     expect(findSwitchoverObstacle({ ...aStandby, other: silent }, 0n)).toMatch(/^db1 does not answer/);
   });
 
   it('names both sites in its reasons', () => {
-    const why = (facts: Partial<Facts>) => findFailoverObstacle({ ...down, ...facts }, { received: 100n, acceptLoss: false });
+    const why = (facts: Partial<Facts>) =>
+      findFailoverObstacle({ ...down, ...facts }, { received: 100n, acceptLoss: false });
     expect(why({ state: state(0) })).toMatch(/^db2 may lack changes.* Start db1 again/);
     expect(why({ state: state(0), other: aPrimary.other })).toMatch(/^db2 may lack changes.* compare both databases/);
     expect(why({ other: promoted })).toMatch(/^db1 is the primary/);
     expect(why({})).toBeUndefined();
   });
-}); // prettier-ignore
+});
