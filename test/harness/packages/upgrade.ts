@@ -18,17 +18,25 @@ type Release = Readonly<{ packages: Packages; cfha: string }>;
 
 let earlierRelease: Release | undefined;
 
-/** Builds the last release whose version is not that of the present commit. The files exist until this process ends. */
-function buildEarlierRelease(): Release {
+/**
+ * Returns a checkout of a release, which exists until this process ends. By default it is the last release whose
+ * version is not that of the present commit.
+ */
+export function checkOutRelease(version = ''): string {
   const checkout = mkdtempSync(join(root, 'dist/.earlier-'));
   process.on('exit', () => rmSync(checkout, { recursive: true }));
   cloneRepository(checkout);
   const git = (...args: string[]) => execFileSync('git', ['-C', checkout, ...args], { encoding: 'utf8' }).trim();
   const present = git('log', '-1', '--format=%s');
-  const releases = git('log', `--grep=^${releaseSubject} `, '--format=%H %s').split('\n');
+  const releases = git('log', `--grep=^${releaseSubject} ${version}`, '--format=%H %s').split('\n');
   const [commit = ''] = releases.find((line) => !line.endsWith(` ${present}`))?.split(' ') ?? [];
   expect(commit !== '', 'the history has no earlier release; in a shallow clone, run git fetch --unshallow');
   git('checkout', '--quiet', commit);
+  return checkout;
+}
+
+function buildEarlierRelease(): Release {
+  const checkout = checkOutRelease();
   return { packages: makePackages(checkout), cfha: join(checkout, 'dist/cfha') };
 }
 
