@@ -12,11 +12,11 @@ import { formatOriginLine } from './printed-file.ts';
 import { hideSecretValues } from '../../region/file/public-file.ts';
 import { findUndoneSecret, findUndoneStart, findUndoneValue, type Undone } from './undone.ts';
 
-/** `scope` matches the keys that the command writes. */
+/** `isWritten` selects the keys that the command writes. */
 export async function listRefusals(
   run: ReviewedRun,
   comparison: Comparison,
-  scope: RegExp,
+  isWritten: (key: string) => boolean,
 ): Promise<readonly Message[]> {
   const { missed, certificates, secrets } = comparison;
   const undone = [
@@ -25,7 +25,7 @@ export async function listRefusals(
     ...certificates.flatMap((wanted) => findUndoneValue(missed, wanted) ?? []),
   ];
   return undone
-    .filter(({ wanted }) => scope.test(wanted.key))
+    .filter(({ wanted }) => isWritten(wanted.key))
     .map(({ entry, wanted, made }) => ({
       code: 'FILE_OUTDATED',
       change: made === undefined ? `the copy is older, and differs in ${wanted.key}` : formatDifference(made),

@@ -26,8 +26,12 @@ export type Review = Readonly<{
 
 const noReview: Review = { changes: [], settings: [], effects: [], refusals: [], remember: () => Promise.resolve() };
 
-/** Changes nothing. `scope` matches the keys that the command writes. */
-export async function reviewFile(run: ReviewedRun, all: Facts, scope = /^/): Promise<Review> {
+/** Changes nothing. `isWritten` selects the keys that the command writes. */
+export async function reviewFile(
+  run: ReviewedRun,
+  all: Facts,
+  isWritten: (key: string) => boolean = () => true,
+): Promise<Review> {
   const { spec, adoption } = run.context;
   if (spec.pair !== undefined || adoption === 'release' || run.changedNodes === true) return noReview;
   // Another machine may have the files and the record of a former region.
@@ -47,7 +51,7 @@ export async function reviewFile(run: ReviewedRun, all: Facts, scope = /^/): Pro
       ...secrets.flatMap(({ role }) => describeNewPassword(spec, role)),
       ...differences.flatMap(describeEffect),
     ],
-    refusals: run.request.mayUndo ? [] : await listRefusals(run, comparison, scope),
+    refusals: run.request.mayUndo ? [] : await listRefusals(run, comparison, isWritten),
     remember: () => remember(run, comparison, { differences, first: members.length === 0 ? 'built' : 'found' }),
   };
 }

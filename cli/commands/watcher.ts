@@ -1,13 +1,8 @@
 // cfha watcher. The calls of its units take a shorter way, through cli/services/.
-import {
-  defaultStorageLimitSeconds,
-  isValidStorageLimit,
-  minStorageLimitSeconds,
-  selectDefaultStorageLimit,
-} from '../../meta/watcher.ts';
+import { isValidStorageLimit, minStorageLimitSeconds, selectDefaultStorageLimit } from '../../meta/watcher.ts';
 import { declareCommand } from '../declaration.ts';
 import { unattendedOptions } from '../options/job.ts';
-import { declareDuration, declareSwitch, declareText } from '../options/values.ts';
+import { watcherOptions } from '../options/watcher.ts';
 
 export const watcherDeclaration = declareCommand({
   word: 'watcher',
@@ -16,23 +11,7 @@ export const watcherDeclaration = declareCommand({
   target: 'node',
   effect: 'changes data',
   options: {
-    resource: declareText(
-      'ID of the PostgreSQL resource; with this option the watcher also answers Pacemaker’s monitors of a healthy server',
-    ),
-    'report-only': declareSwitch(
-      'Kill no server that is frozen or cut off from its clients, and skip no fencing delay. The other tasks still act, and so does a given --storage-limit',
-    ),
-    'power-on': declareSwitch('Switch a machine on after its fencing, for fence devices with pcmk_reboot_action=off'),
-    'warm-standby': {
-      type: 'boolean',
-      describe: 'Keep the pages of the primary’s buffers in the memory of each standby',
-    },
-    'keep-connections': declareSwitch('Do not reset the connections that clients had to a virtual IP before it moved'),
-    'storage-limit': {
-      ...declareDuration('storage-limit', 'seconds'),
-      describe: 'Fence a primary whose storage makes no progress for this many seconds; 0: never',
-      defaultDescription: `${defaultStorageLimitSeconds}; 0 with --report-only`,
-    },
+    ...watcherOptions,
     install: {
       type: 'boolean',
       describe:

@@ -17,11 +17,13 @@ export const text = { type: 'string' } as const;
 export const flag = { type: 'boolean' } as const;
 
 /** Returns the options of a call; undefined if the call has anything else, an empty value, or an option twice. */
-export function readServiceOptions<D extends Declared>(args: readonly string[], options: D): Given<D> | undefined {
+export function readServiceOptions<D extends Declared>(args: readonly string[], declared: D): Given<D> | undefined {
+  // A default would count as a given option.
+  const options = Object.fromEntries(Object.entries(declared).map(([name, { type }]) => [name, { type }]));
   try {
     const { values, tokens } = parseArgs({ args: [...args], options, tokens: true });
     const given = Object.values(values);
-    return given.length === tokens.length && !given.includes('') ? values : undefined;
+    return given.length === tokens.length && !given.includes('') ? (values as Given<D>) : undefined;
   } catch (error) {
     if (getErrorCode(error)?.startsWith('ERR_PARSE_ARGS') !== true) throw error;
     return undefined;

@@ -3,20 +3,11 @@ import { standardOutput } from '../../lib/host/terminal.ts';
 import { isValidStorageLimit, selectDefaultStorageLimit } from '../../meta/watcher.ts';
 import { runMeasurements } from '../../watcher/service.ts';
 import { runWatcher } from '../../watcher/command.ts';
-import { flag, parseWholeNumber, readServiceOptions, text, type StartService } from './call.ts';
-
-const options = {
-  resource: text,
-  'storage-limit': text,
-  'report-only': flag,
-  'power-on': flag,
-  'warm-standby': flag,
-  'keep-connections': flag,
-  'measure-only': flag,
-};
+import { watcherOptions } from '../options/watcher.ts';
+import { flag, parseWholeNumber, readServiceOptions, type StartService } from './call.ts';
 
 export const startService: StartService = (args) => {
-  const given = readServiceOptions(args, options);
+  const given = readServiceOptions(args, { ...watcherOptions, 'measure-only': flag });
   if (given === undefined) return undefined;
   const { resource, 'report-only': reportOnly = false, 'power-on': powerOn = false, 'storage-limit': limit } = given;
   const storageLimit = limit === undefined ? selectDefaultStorageLimit(reportOnly) : parseWholeNumber(limit);

@@ -5,7 +5,13 @@ import { findPathFault, findServerPathFault, findSlashFault } from './path-rules
 import { findClosestWord } from '../host/did-you-mean.ts';
 
 /** The description of a key: its meaning (`is`), its permitted values (`must`), and its default (`without`). */
-export type KeyDescription = { readonly is?: string; readonly must?: string; readonly without?: string };
+export type KeyDescription = Readonly<{
+  is?: string;
+  must?: string;
+  without?: string;
+  /** Whether a unit or a settings file of cfha's services has the value. An inner key inherits this. */
+  isOfService?: boolean;
+}>;
 
 export const keyDescriptions = z.registry<KeyDescription>();
 
@@ -28,6 +34,12 @@ export function key<T extends z.ZodType>(type: T, is: string, without = 'require
   const copy = type.clone();
   keyDescriptions.add(copy, { ...keyDescriptions.get(type), is, without });
   return copy;
+}
+
+/** Marks a key whose value goes into one of cfha's services. An upgrade of cfha writes those from the file too. */
+export function forService<T extends z.ZodType>(declared: T, isOfService = true): T {
+  keyDescriptions.add(declared, { ...keyDescriptions.get(declared), isOfService });
+  return declared;
 }
 
 export function registerExpectedValue<T extends z.ZodType>(type: T, must: string): T {

@@ -10,3 +10,9 @@ const keys = listFileKeys(regionFileSchema);
 export function listRegionFileKeys(): readonly RegionFileKey[] {
   return keys;
 }
+
+/** Whether cfha's services are configured from a key, such as `backup.keep`. The nearest marked key decides. */
+export function isServiceKey(path: string): boolean {
+  const marked = keys.filter((key) => key.isOfService !== undefined && `${path}.`.startsWith(`${key.path}.`));
+  return marked.at(-1)?.isOfService === true;
+}

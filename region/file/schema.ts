@@ -21,6 +21,7 @@ import {
 } from '../../lib/config-file/network-values.ts';
 import {
   filePath,
+  forService,
   integer,
   key,
   mapping,
@@ -132,20 +133,24 @@ export const regionFileSchema = mapping({
   ),
   cluster: key(
     mapping({
-      failover: key(
-        oneOf(['safe', 'normal', 'fast']).default('normal'),
-        'how long a node may stall without being fenced, and how soon a dead node is detected ([profiles](operate/tuning.md#profiles))',
-        'normal',
+      failover: forService(
+        key(
+          oneOf(['safe', 'normal', 'fast']).default('normal'),
+          'how long a node may stall without being fenced, and how soon a dead node is detected ([profiles](operate/tuning.md#profiles))',
+          'normal',
+        ),
       ),
       token: key(
         duration('milliseconds', [1000, 300_000]).optional(),
         'Corosync’s token timeout in milliseconds, for nodes that pause for longer, as virtual machines do during a snapshot',
         '3000; 1000 with `failover: fast`',
       ),
-      watcher: key(
-        trueOrFalse.default(true),
-        'the service [`cfha watcher`](operate/tuning.md#the-watcher) reports a dead postmaster to Pacemaker at once, and lets a failed node rejoin; unless `failover` is safe, it also kills a frozen primary, and skips the fencing delay for a machine that is off',
-        'true',
+      watcher: forService(
+        key(
+          trueOrFalse.default(true),
+          'the service [`cfha watcher`](operate/tuning.md#the-watcher) reports a dead postmaster to Pacemaker at once, and lets a failed node rejoin; unless `failover` is safe, it also kills a frozen primary, and skips the fencing delay for a machine that is off',
+          'true',
+        ),
       ),
       reset_connections: resetConnectionsKey,
       storage_timeout: storageTimeoutKey,
@@ -200,35 +205,47 @@ export const regionFileSchema = mapping({
     'the resource agent that starts, monitors and promotes PostgreSQL',
     'the defaults of its keys',
   ),
-  monitoring: key(
-    monitoringSchema.optional(),
-    'enables on all nodes: the HTTP health endpoint, one year of status history, and events ([monitoring](operate/monitoring.md))',
-    'bootstrap installs no monitoring',
+  monitoring: forService(
+    key(
+      monitoringSchema.optional(),
+      'enables on all nodes: the HTTP health endpoint, one year of status history, and events ([monitoring](operate/monitoring.md))',
+      'bootstrap installs no monitoring',
+    ),
   ),
-  backup: key(
-    regionBackupSchema.optional(),
-    'a daily base backup, and a weekly trial restore ([backups](operate/backup.md)); needs `backup.repository` or `postgres.archive`',
-    'cfha takes no backups',
+  backup: forService(
+    key(
+      regionBackupSchema.optional(),
+      'a daily base backup, and a weekly trial restore ([backups](operate/backup.md)); needs `backup.repository` or `postgres.archive`',
+      'cfha takes no backups',
+    ),
   ),
-  maintenance: key(
-    maintenanceSchema.optional(),
-    'rebuilds bloated indexes and vacuums tables on the primary ([maintenance](operate/maintenance.md))',
-    'only autovacuum runs',
+  maintenance: forService(
+    key(
+      maintenanceSchema.optional(),
+      'rebuilds bloated indexes and vacuums tables on the primary ([maintenance](operate/maintenance.md))',
+      'only autovacuum runs',
+    ),
   ),
-  scan: key(
-    scanSchema.optional(),
-    'a daily search for corruption on each standby ([damage](operate/maintenance.md#damage-on-a-standby))',
-    'no search for corruption',
+  scan: forService(
+    key(
+      scanSchema.optional(),
+      'a daily search for corruption on each standby ([damage](operate/maintenance.md#damage-on-a-standby))',
+      'no search for corruption',
+    ),
   ),
-  feed: key(
-    feedServiceSchema.optional(),
-    'the [repair service](sites/feed-operate.md#the-repair-service) of a feed',
-    'none',
+  feed: forService(
+    key(
+      feedServiceSchema.optional(),
+      'the [repair service](sites/feed-operate.md#the-repair-service) of a feed',
+      'none',
+    ),
   ),
-  poolers: key(
-    poolersSchema.optional(),
-    'instances of PgBouncer that a switchover, a restart or `cfha standby` of the primary pauses ([clients](build/clients.md#a-switchover-without-errors))',
-    'a switchover disconnects all clients',
+  poolers: forService(
+    key(
+      poolersSchema.optional(),
+      'instances of PgBouncer that a switchover, a restart or `cfha standby` of the primary pauses ([clients](build/clients.md#a-switchover-without-errors))',
+      'a switchover disconnects all clients',
+    ),
   ),
   turn_off: declareTurnOffKey('watcher', 'agent'),
   verify: key(

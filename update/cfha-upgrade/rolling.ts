@@ -5,6 +5,7 @@ import type { ExitCode } from '../../bootstrap/exit-code.ts';
 import type { RegionContext } from '../../bootstrap/context.ts';
 import type { Facts } from '../../bootstrap/look/facts.ts';
 import { checkInstalledExecutables, tryNewExecutable } from '../../bootstrap/look/installed-executable.ts';
+import { isServiceKey } from '../../region/file/key-list.ts';
 import type { Message } from '../../region/messages.ts';
 import { listNodeNames } from '../../bootstrap/plan/goals/nodes.ts';
 import { listGoals } from '../../bootstrap/plan/plan.ts';
@@ -13,17 +14,13 @@ import type { BootstrapRunContext } from '../../bootstrap/request.ts';
 import { listNodesWithPrimaryLast, listUpgradeGoals, listUpgradeObstacles } from './goals.ts';
 import { performUpgrade, type Rollout } from './rollout.ts';
 
-/** The keys of the region file from which an upgrade writes the settings of cfha's services. */
-const serviceKeys =
-  /^(monitoring|backup(?!\.repository\.(key|s3))|maintenance|scan|feed|poolers|postgres\.(archive|port)|cluster\.(failover|watcher|reset_connections|storage_timeout|warm_standby))\b/;
-
 export function upgradeRegion(run: BootstrapRunContext, surveyed: readonly Message[]): Promise<ExitCode> {
   const { context, sideEffects } = run;
   return performUpgrade(run, surveyed, {
     ...describeRegionRollout(context, sideEffects),
     hostNames: listNodeNames(context),
     collectFindings: async (facts) => {
-      const { refusals } = await reviewFile(run, facts, serviceKeys);
+      const { refusals } = await reviewFile(run, facts, isServiceKey);
       return refusals.length > 0 ? refusals : collectUpgradeFindings(run, facts);
     },
     listAllGoals: () => listGoals(context),

@@ -1,7 +1,7 @@
 // Declares keys below `cluster`: the ids of the region's resources in Pacemaker, and what the watchers do in a
 // failover.
 import { duration } from '../../../lib/config-file/unit-values.ts';
-import { key, mapping, text, trueOrFalse } from '../../../lib/config-file/values.ts';
+import { forService, key, mapping, text, trueOrFalse } from '../../../lib/config-file/values.ts';
 import { defaultFetchSeconds } from '../../../meta/wal/unsent.ts';
 import { defaultStorageLimitSeconds, minStorageLimitSeconds } from '../../../meta/watcher.ts';
 
@@ -21,20 +21,24 @@ export const resourcesSchema = mapping({
   ),
 });
 
-export const resetConnectionsKey = key(
-  trueOrFalse.optional(),
-  'the watcher of the node that takes a virtual IP [resets the former connections](concepts/virtual-ip.md#clients-wait-for-a-lost-node), so that no client hangs',
-  'true',
+export const resetConnectionsKey = forService(
+  key(
+    trueOrFalse.optional(),
+    'the watcher of the node that takes a virtual IP [resets the former connections](concepts/virtual-ip.md#clients-wait-for-a-lost-node), so that no client hangs',
+    'true',
+  ),
 );
 
-export const storageTimeoutKey = key(
-  duration('seconds', [0, 86_400])
-    .refine((seconds) => seconds === 0 || seconds >= minStorageLimitSeconds, {
-      error: `0, or at least ${minStorageLimitSeconds}`,
-    })
-    .optional(),
-  `seconds without progress of the primary’s storage, after which the watcher of a standby [fences the primary](concepts/storage.md); at least ${minStorageLimitSeconds}; 0: never`,
-  String(defaultStorageLimitSeconds),
+export const storageTimeoutKey = forService(
+  key(
+    duration('seconds', [0, 86_400])
+      .refine((seconds) => seconds === 0 || seconds >= minStorageLimitSeconds, {
+        error: `0, or at least ${minStorageLimitSeconds}`,
+      })
+      .optional(),
+    `seconds without progress of the primary’s storage, after which the watcher of a standby [fences the primary](concepts/storage.md); at least ${minStorageLimitSeconds}; 0: never`,
+    String(defaultStorageLimitSeconds),
+  ),
 );
 
 export const walFetchTimeoutKey = key(

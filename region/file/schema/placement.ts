@@ -4,6 +4,7 @@ import { address, nodeName } from '../../../lib/config-file/network-values.ts';
 import { duration, lagSeconds } from '../../../lib/config-file/unit-values.ts';
 import {
   checkedText,
+  forService,
   integer,
   key,
   mapping,
@@ -71,8 +72,10 @@ export const preferredPrimaryKey = key(
   'the primary stays where it is',
 );
 
-export const warmStandbyKey = key(
-  trueOrFalse.optional(),
-  'the watcher keeps the pages of the primary’s buffers [in each standby’s memory](operate/switchover.md#a-warm-standby), so that a new primary is fast at once',
-  'false',
+export const warmStandbyKey = forService(
+  key(
+    trueOrFalse.optional(),
+    'the watcher keeps the pages of the primary’s buffers [in each standby’s memory](operate/switchover.md#a-warm-standby), so that a new primary is fast at once',
+    'false',
+  ),
 );

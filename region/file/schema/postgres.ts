@@ -14,6 +14,7 @@ import { address, network, vipNetworkKey, virtualIp } from '../../../lib/config-
 import {
   absolutePath,
   flag,
+  forService,
   integer,
   key,
   mapping,
@@ -141,7 +142,7 @@ export const postgresSchema = mapping({
     'PostgreSQL’s defaults',
   ),
   space: key(sizeSchema.optional(), 'disk space that the data need; the preflight warns if there is less', '2 GB'),
-  port: key(integer(1024, 65535).default(5432), 'port', '5432'),
+  port: forService(key(integer(1024, 65535).default(5432), 'port', '5432')),
   locale: key(
     text('the name of a locale, such as C.UTF-8', /^[A-Za-z0-9_.@-]+$/).default('C.UTF-8'),
     'locale of a new instance',
@@ -170,10 +171,12 @@ export const postgresSchema = mapping({
     'more access rules, in their order, before those of `clients` ([access](build/access-and-tls.md#access-rules))',
     'only the rules for `clients`',
   ),
-  archive: key(
-    archiveSchema.optional(),
-    'the WAL archive: a `directory`, or `archive_command` and `restore_command`',
-    'none: a standby that was offline for too long needs a new base backup',
+  archive: forService(
+    key(
+      archiveSchema.optional(),
+      'the WAL archive: a `directory`, or `archive_command` and `restore_command`',
+      'none: a standby that was offline for too long needs a new base backup',
+    ),
   ),
   log: key(
     mapping({

@@ -5,6 +5,7 @@ import { duration } from '../../../lib/config-file/unit-values.ts';
 import {
   checkedText,
   filePath,
+  forService,
   integer,
   key,
   mapping,
@@ -59,8 +60,11 @@ export const reservedStanza = 'global';
 export const sourceRepositorySchema = mapping({
   directory: key(serverPath.optional(), 'directory that all nodes share (NFS)', '`s3` is required'),
   mount: key(mountSchema.optional(), 'file system that cfha mounts at the directory', 'cfha mounts nothing'),
-  s3: key(s3Schema.optional(), 'a bucket of an object store', '`directory` is required'),
-  key: key(passwordSourceSchema, 'the encryption key, at least 16 characters; no backup can be restored without it'),
+  s3: forService(key(s3Schema.optional(), 'a bucket of an object store', '`directory` is required'), false),
+  key: forService(
+    key(passwordSourceSchema, 'the encryption key, at least 16 characters; no backup can be restored without it'),
+    false,
+  ),
   stanza: key(
     stanzaOrServerName.optional(),
     'the name of the backups in the repository',

@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import * as z from 'zod';
 import { regionFileSchema } from '../../../../region/file/schema.ts';
 import { buildJsonSchema } from '../../../../region/file/json-schema.ts';
-import { listRegionFileKeys } from '../../../../region/file/key-list.ts';
+import { isServiceKey, listRegionFileKeys } from '../../../../region/file/key-list.ts';
 import { parseConfigText } from '../../../../lib/config-file/yaml-file.ts';
 import { aFile, three } from '../../bootstrap/pretend-hosts.ts';
 
@@ -83,4 +83,16 @@ describe('the JSON Schema and the reader', () => {
     const file = join(import.meta.dirname, '../../../../docs/region.schema.json');
     expect(JSON.parse(readFileSync(file, 'utf8'))).toEqual(buildJsonSchema());
   });
+});
+
+it('a key configures a service if the nearest marked key does', () => {
+  const ofServices = [
+    'backup.keep',
+    'backup.repository.stanza',
+    'postgres.port',
+    'cluster.failover',
+    'poolers.hosts[0]',
+  ];
+  const others = ['backup.repository.key', 'backup.repository.s3.bucket', 'cluster.token', 'postgres.settings.port'];
+  expect([...ofServices, ...others].filter(isServiceKey)).toEqual(ofServices);
 });
