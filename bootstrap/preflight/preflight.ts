@@ -40,8 +40,10 @@ export type PreflightInput = {
 
 /** Returns the findings about the nodes, their data, the cluster and the network. */
 export function listRegionFindings(context: RegionContext, { facts, probes, ports }: PreflightInput): Message[] {
-  // The ports are tested after the goal that opens them.
-  const opensPorts = buildFirewallConfiguredGoal(context).lacks(facts).length > 0;
+  // The ports are tested after the goal that opens them. A goal needs the facts of all nodes.
+  const answering = context.spec.nodes.filter(({ name }) => Object.hasOwn(facts.hosts, name));
+  const opensPorts =
+    answering.length < context.spec.nodes.length || buildFirewallConfiguredGoal(context).lacks(facts).length > 0;
   const isBuilt = isRegionBuilt(context, facts);
   const mustBeMember = (host: string): boolean =>
     isBuilt && host !== context.replaced && context.joining?.includes(host) !== true;
