@@ -3,7 +3,7 @@ import type { StatusFacts } from '../../../status/facts/facts.ts';
 import type { ChangePhase } from '../../../status/judge/cluster/ongoing-change.ts';
 import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { aNodeView, primary, standby } from '../roles/pretend-view.ts';
-import { failed, fencing, status } from './pretend-status.ts';
+import { fencing, status } from './pretend-status.ts';
 
 describe('a change that is under way', () => {
   const gone = (name: string, changes = {}) => aNodeView(name, { online: false, role: undefined, ...changes });

@@ -4,7 +4,7 @@ import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { aNodeView, aView, primary, standby } from '../roles/pretend-view.ts';
 import { buildRegionState } from '../../../status/report/region-state.ts';
 import { primaryState, slot, standbyState } from '../serve/states.ts';
-import { asked, failed, fencing, now, status, stopped } from './pretend-status.ts';
+import { asked, failed, fencing, status, stopped } from './pretend-status.ts';
 
 const out = (name: string) => aNodeView(name, { attributes: { 'pg-data-status': 'DISCONNECT' } });
 
