@@ -15,6 +15,7 @@ const dataPaths = [
   'update',
   'lib/jobs',
   'node/data',
+  'node/follower',
   'bootstrap/files/source',
   'bootstrap/plan/goals/data',
   'lib/postgres/data',

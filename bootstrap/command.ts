@@ -26,6 +26,7 @@ export type BootstrapOptions = {
   readonly allowUndo?: boolean;
   readonly accept: readonly string[];
   readonly adoption?: AdoptionMode;
+  readonly move?: BootstrapRequest['move'];
   readonly upgrade?: BootstrapRequest['upgrade'];
   readonly replace?: string | undefined;
   readonly remove?: readonly string[];
@@ -61,6 +62,7 @@ export async function bootstrapCommand(
     allowUndo,
     accept,
     adoption,
+    move,
     upgrade,
     replace,
     remove,
@@ -91,6 +93,7 @@ export async function bootstrapCommand(
     switchover,
     removeForeign,
     adoption,
+    move,
     upgrade,
     replaced: replace,
     removed: remove,

@@ -49,6 +49,12 @@ export type CfhaExecutable = { readonly path: string; readonly bytes: number; re
 /** `adopt`: `cfha adopt` takes over a cluster that was built by hand. `release`: `cfha adopt --release` undoes that. */
 export type AdoptionMode = 'adopt' | 'release';
 
+/**
+ * How the data of `postgres.source` come into a new region. `copy`: in this run. `prepare`: in a later run. `follow`:
+ * the nodes stream from the old server, until a run with `cutover` or `abort`.
+ */
+export type MoveStage = 'copy' | 'prepare' | 'follow' | 'cutover' | 'abort';
+
 /** The input that all goals of a region share. The context does not change during a run. */
 export type RegionContext = {
   /** The content of the region file. */
@@ -98,6 +104,7 @@ export type RegionContext = {
   readonly adoption?: AdoptionMode | undefined;
   /** The name of the lost node that a new machine replaces (--replace). `layout.first` is then another node. */
   readonly replaced?: string | undefined;
+  readonly move?: MoveStage;
   /** While the nodes change: those that join. `spec` then also has the nodes that leave. */
   readonly joining?: readonly string[];
   /** The settings of `cfha wal`, and the systemd service and timer that prune the WAL archive. */

@@ -89,7 +89,7 @@ async function proposeGoals<F extends Facts>(run: GoalRun<F>, facts: F, review: 
   if (!isSequel) printOverview(run, facts, shown);
   const stop = request.mode === 'apply' ? stopBeforeQuestion(run, facts) : undefined;
   if (stop !== undefined) return stop;
-  const verb = request.adoption ?? (request.isConfirmed ? 'change' : 'bootstrap');
+  const verb = selectVerb(request);
   return request.perform({
     summary: `${verb} ${describeRegion(context.spec)} with ${request.file.name}`,
     isEmpty: isEmptyOverview(shown),
@@ -102,6 +102,11 @@ async function proposeGoals<F extends Facts>(run: GoalRun<F>, facts: F, review: 
       return reachGoalsUnderLock(run, shown).finally(lock.release);
     },
   });
+}
+
+function selectVerb({ adoption, move, isConfirmed }: BootstrapRunContext['request']): string {
+  if (move === 'cutover' || move === 'abort') return move === 'abort' ? 'give up the move to' : 'cut over to';
+  return adoption ?? (isConfirmed ? 'change' : 'bootstrap');
 }
 
 /** A run that is interrupted or refused anyway asks no question. */

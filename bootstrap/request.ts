@@ -1,7 +1,7 @@
 // The options of one run of `cfha bootstrap`, and the state that all steps of that run share.
 import type { Connections } from '../lib/host/connections.ts';
 import type { Log } from '../lib/host/log.ts';
-import type { AdoptionMode, RegionContext, CfhaExecutable } from './context.ts';
+import type { AdoptionMode, MoveStage, RegionContext, CfhaExecutable } from './context.ts';
 import type { Printer } from './apply/printer.ts';
 import type { ExitCode } from './exit-code.ts';
 import type { Message } from '../region/messages.ts';
@@ -31,6 +31,8 @@ export type BootstrapRequest = {
   readonly removeForeign: boolean;
   /** Whether the run adopts a running cluster, or releases it (`cfha adopt`); undefined for `cfha bootstrap`. */
   readonly adoption: AdoptionMode | undefined;
+  /** The stage of a move that the administrator has asked for. */
+  readonly move?: Extract<MoveStage, 'prepare' | 'cutover' | 'abort'> | undefined;
   /** Returns a note for each check of `cfha verify` that may fail after an adoption. */
   readonly forecastChecks?: (hosts: Connections, resource: string) => Promise<readonly Message[]>;
   /** What `cfha upgrade` does after the survey of the hosts, in place of bootstrap's preflight and goals. */

@@ -2,6 +2,7 @@
 // preflight checks. Then print the plan, or bring the nodes into each desired state (goal).
 import { connectHosts, type Connections } from '../lib/host/connections.ts';
 import { openRunLog } from './apply/run-log.ts';
+import { adaptStepsToMove, findMoveProblems, findMoveStage } from './cutover/run.ts';
 import { runPreflightAndGoals, type RunSteps } from './goal-run.ts';
 import type { BootstrapRequest, BootstrapRunContext } from './request.ts';
 import { selectUsableHosts, buildContextFromSurveys, listNodesWithReplacedLast } from './preflight/usable-hosts.ts';
@@ -54,10 +55,8 @@ export async function bootstrapRegion(request: BootstrapRequest): Promise<ExitCo
     request.printer.problems(request.file.name, read.problems);
     return 2;
   }
-  const problems = findOptionProblems(
-    request,
-    read.spec.nodes.map(({ name }) => name),
-  );
+  const names = read.spec.nodes.map(({ name }) => name);
+  const problems = [...findOptionProblems(request, names), ...findMoveProblems(request, read.spec)];
   if (problems.length > 0) {
     request.printer.problems(request.file.name, problems);
     return 2;
@@ -144,8 +143,8 @@ async function surveyAndBootstrap(
 async function changeRegion(given: BootstrapRunContext, surveyed: readonly Message[]): Promise<ExitCode> {
   const outcome = await given.request.changeNodes?.(given, surveyed);
   if (typeof outcome === 'number') return outcome;
-  const run = { ...given, changedNodes: outcome === 'changed' };
-  return runPreflightAndGoals(run, buildRegionRunSteps(run), surveyed);
+  const run = await findMoveStage({ ...given, changedNodes: outcome === 'changed' });
+  return runPreflightAndGoals(run, adaptStepsToMove(run, buildRegionRunSteps(run)), surveyed);
 }
 
 /**

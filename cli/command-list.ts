@@ -5,6 +5,7 @@ import { appliedDeclaration, applyDeclaration, bootstrapDeclaration } from './co
 import { certificatesDeclaration } from './commands/certificates.ts';
 import { checkDeclaration } from './commands/check.ts';
 import { cleanupDeclaration } from './commands/cleanup.ts';
+import { cutoverDeclaration } from './commands/cutover.ts';
 import { diagnoseDeclaration } from './commands/diagnose.ts';
 import { explainDeclaration } from './commands/explain.ts';
 import { exportDeclaration } from './commands/export.ts';
@@ -48,6 +49,7 @@ export const program: CommandNode = buildCommandTree({
     initDeclaration,
     schemaDeclaration,
     bootstrapDeclaration,
+    cutoverDeclaration,
     adoptDeclaration,
     migrateDeclaration,
     certificatesDeclaration,

@@ -297,6 +297,10 @@ export const preflightErrors = {
     `the source of the database, ${r.what}, cannot be used: ${r.because}`,
     'Correct postgres.source, or prepare the source: a data directory needs a clean shutdown, and a running server must allow the connection.',
   ],
+  MOVE_REFUSED: (r: { because: string; remedy: string }): MessageText => [
+    `the move cannot take this step: ${r.because}`,
+    r.remedy,
+  ],
   SOURCE_TABLESPACE_MISSING: (r: HostDetails & { location: string }): MessageText => [
     `the source has a tablespace that needs the directory ${r.location}, which the user postgres neither owns nor can create`,
     'On all nodes, mount its volume, and run install -d -o postgres -m 700 with that directory.',
@@ -512,6 +516,14 @@ export const preflightWarnings = {
   SOURCE_SPACE_SHORT: (r: HostDetails & { at: string; free: string; wanted: string }): MessageText => [
     `${r.at} has ${r.free} free, but the data of the source need ${r.wanted} there`,
     'Enlarge the volume. A dump of bloated tables may need less.',
+  ],
+  SOURCE_SLOTS_UNLIMITED: (r: { address: string }): MessageText => [
+    `${r.address} keeps WAL for the nodes without a limit, so a broken stream would fill its disk`,
+    "Set a limit there that its disk can hold, and that covers the WAL written during the copy: ALTER SYSTEM SET max_slot_wal_keep_size = '50GB'; SELECT pg_reload_conf()",
+  ],
+  SOURCE_HAS_STANDBYS: (r: { names: string }): MessageText => [
+    `the old server has other standbys, of which a failover manager might promote one when it stops: ${r.names}`,
+    'Switch off the automatic failover there, or stop those standbys.',
   ],
   SOURCE_LOCKS_SHORT: (r: { database: string; tables: string; locks: string }): MessageText => [
     `pg_dump must lock the ${r.tables} tables of the database ${r.database}, but the source has room for only ${r.locks} locks`,

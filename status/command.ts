@@ -3,8 +3,10 @@ import { OperationalError } from '../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import type { Output } from '../lib/host/terminal.ts';
 import { stoppedRegionMessage } from '../lib/pacemaker/stop-record.ts';
+import { readFollowerRecord } from '../node/follower/record.ts';
 import { askForFenceTest } from './collect/fencing/test-files.ts';
 import { describeOwnUnfinished } from './collect/work.ts';
+import { formatMoveStatus, readMoveStatus } from './move.ts';
 import { readRegionState } from './read.ts';
 import { formatStatus } from './present/status-text.ts';
 
@@ -19,6 +21,12 @@ export async function statusCommand({ resource, json, verbose }: StatusOptions, 
     return status.code;
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
+    const follower = readFollowerRecord();
+    if (follower !== undefined) {
+      const status = await readMoveStatus(follower, createSpawnExec());
+      out(json ? `${JSON.stringify(status)}\n` : formatMoveStatus(follower.region, status));
+      return status.code;
+    }
     const unfinished = error.message === stoppedRegionMessage ? undefined : describeOwnUnfinished();
     err(`cfha: ${[error.message, unfinished ?? []].flat().join('. ')}\n`);
     return 1;

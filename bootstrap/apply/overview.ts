@@ -14,6 +14,7 @@ import { mergeNodeLines } from './short-text.ts';
 
 /** Whether the nodes have neither the region's data nor its cluster, and so lack almost everything. */
 export function isNewRegion(context: RegionContext, facts: Facts): boolean {
+  if (context.move === 'cutover' || context.move === 'abort') return false;
   return !isRegionBuilt(context, facts) && Object.values(facts.hosts).every(({ data }) => data.state !== 'ours');
 }
 
@@ -29,8 +30,10 @@ export function buildOverview<F extends Facts>(
   const selectOpen = (all: readonly Goal<F>[]) => all.filter((goal) => goal.lacks(predicted).length > 0);
   const mayRestart = request.mayRestart || request.switchover;
   const effects = selectOpen([...goals, ...later]).flatMap((goal) => listEffects(goal, predicted, mayRestart));
-  // A joining node lacks almost everything, and the values of the settings say more than the name of their file.
-  const lacks = context.joining === undefined ? goals.flatMap((goal) => describeLacks(goal, facts)) : [];
+  // A joining node lacks almost everything, as does a region before its cutover. The values of the settings say more
+  // than the name of their file.
+  const isListed = context.joining === undefined && context.move !== 'cutover';
+  const lacks = isListed ? goals.flatMap((goal) => describeLacks(goal, facts)) : [];
   const isShown = (line: string): boolean =>
     review.settings.length > 0 && line.endsWith(`${settingsFilePath(context.layout)} differs`);
   return {

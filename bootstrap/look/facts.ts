@@ -1,4 +1,5 @@
 // The facts that bootstrap collects about each node: files, units, data directory, PostgreSQL, cluster.
+import type { FollowerFacts } from '../../node/follower/state.ts';
 import { isLoopback } from '../../lib/host/network/address.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import type { Cluster } from '../../lib/pacemaker/cib/state.ts';
@@ -173,7 +174,11 @@ export type HostFacts = {
 };
 
 /** The state of all nodes, as the look (host/call.ts) has read it. */
-export type Facts = { readonly hosts: Readonly<Record<string, HostFacts>> };
+export type Facts = {
+  readonly hosts: Readonly<Record<string, HostFacts>>;
+  /** By node; only during a move with `postgres.source.clone.follow`. */
+  readonly followers?: ReadonlyMap<string, FollowerFacts>;
+};
 
 /** Returns the facts of one node. Throws if the node is unknown. */
 export function getHostFacts(facts: Facts, name: string): HostFacts {

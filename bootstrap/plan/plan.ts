@@ -35,58 +35,77 @@ import { buildJoinDelayGoal } from './goals/corosync/join-delay.ts';
 /** Returns all goals of a region, in the order in which bootstrap reaches them. */
 export function listGoals(context: RegionContext): Goal[] {
   if (context.adoption === 'release') return [buildAgentReleasedGoal(context), buildRegionHealthyGoal(context)];
+  const groups = listGoalGroups(context);
+  return [...groups.hosts, ...groups.data, ...groups.cluster, ...groups.resources, ...groups.service];
+}
+
+/** `hosts` and `cluster` need no database. `resources` starts it, and `service` needs it running. */
+export function listGoalGroups(
+  context: RegionContext,
+): Readonly<Record<'hosts' | 'data' | 'cluster' | 'resources' | 'service', readonly Goal[]>> {
   const { instance, baseBackups, serverStops, membership, resources } = selectStartingPointGoals(context);
-  const goals = [
-    nodes.buildExecutableInstalledGoal,
-    nodes.buildNamesResolvedGoal,
-    provision.buildStorageMountedGoals,
-    buildWalVolumeGoals,
-    nodes.buildPasswordFilesInstalledGoal,
-    server.buildCertificatesInstalledGoals,
-    server.buildLogDirectoryGoals,
-    buildRolesAdoptedGoals,
-    buildDataAdoptedGoals,
-    buildTestedFirewallGoal,
-    nodes.buildPostgresUnitDisabledGoal,
-    provision.buildRoutesPresentGoals,
-    provision.buildArchiveMountedGoals,
-    buildArchiveGoalsBeforeInstance,
-    ...instance,
-    buildArchiveGoalsAfterInstance,
-    ...baseBackups,
-    server.buildSettingsWrittenGoal,
-    buildAccessWrittenGoal,
-    server.buildLogRotatedGoals,
-    ...serverStops,
-    provision.buildSelinuxLabelsGoal,
-    nodes.buildPcsdRunningGoal,
-    cluster.buildDefaultClusterRemovedGoal,
-    buildFenceDirectoryGoal,
-    ...membership,
-    buildSbdGoals,
-    buildWatchdogPreparedGoals,
-    buildJoinDelayGoal,
-    cluster.buildClusterStartedGoal,
-    cluster.buildClusterEnabledGoal,
-    cluster.buildNodesOnlineGoal,
-    cluster.buildCorosyncTimeoutsGoal,
-    buildSecondRingPresentGoals,
-    buildLinkTimersGoal,
-    buildQuorumDevicePresentGoals,
-    buildPrimaryPreferredGoals,
-    buildAgentAdoptedGoals,
-    ...resources,
-    configuration.buildNoLeftFailureGoal,
-    configuration.buildResourceParametersSetGoal,
-    buildRegionHealthyGoal,
-    ...(context.adoption === undefined ? [buildDatabasesPresentGoal] : []),
-    server.buildNoPendingRestartGoal,
-    buildWatchdogLevelGoals,
-    buildMonitoringRunningGoals,
-    buildJobsInstalledGoal,
-    buildBackupTakenGoals,
-  ];
-  return goals.flatMap((goal) => goal(context));
+  const build = (...goals: readonly ((context: RegionContext) => Goal | Goal[])[]): Goal[] =>
+    goals.flatMap((goal) => goal(context));
+  return {
+    hosts: build(
+      nodes.buildExecutableInstalledGoal,
+      nodes.buildNamesResolvedGoal,
+      provision.buildStorageMountedGoals,
+      buildWalVolumeGoals,
+      nodes.buildPasswordFilesInstalledGoal,
+      server.buildCertificatesInstalledGoals,
+      server.buildLogDirectoryGoals,
+      buildRolesAdoptedGoals,
+      buildDataAdoptedGoals,
+      buildTestedFirewallGoal,
+      nodes.buildPostgresUnitDisabledGoal,
+      provision.buildRoutesPresentGoals,
+      provision.buildArchiveMountedGoals,
+      buildArchiveGoalsBeforeInstance,
+    ),
+    data: build(
+      ...instance,
+      buildArchiveGoalsAfterInstance,
+      ...baseBackups,
+      server.buildSettingsWrittenGoal,
+      buildAccessWrittenGoal,
+      server.buildLogRotatedGoals,
+      ...serverStops,
+      provision.buildSelinuxLabelsGoal,
+    ),
+    cluster: build(
+      nodes.buildPcsdRunningGoal,
+      cluster.buildDefaultClusterRemovedGoal,
+      buildFenceDirectoryGoal,
+      ...membership,
+      buildSbdGoals,
+      buildWatchdogPreparedGoals,
+      buildJoinDelayGoal,
+      cluster.buildClusterStartedGoal,
+      cluster.buildClusterEnabledGoal,
+      cluster.buildNodesOnlineGoal,
+      cluster.buildCorosyncTimeoutsGoal,
+      buildSecondRingPresentGoals,
+      buildLinkTimersGoal,
+      buildQuorumDevicePresentGoals,
+      buildPrimaryPreferredGoals,
+    ),
+    resources: build(
+      buildAgentAdoptedGoals,
+      ...resources,
+      configuration.buildNoLeftFailureGoal,
+      configuration.buildResourceParametersSetGoal,
+    ),
+    service: build(
+      buildRegionHealthyGoal,
+      ...(context.adoption === undefined ? [buildDatabasesPresentGoal] : []),
+      server.buildNoPendingRestartGoal,
+      buildWatchdogLevelGoals,
+      buildMonitoringRunningGoals,
+      buildJobsInstalledGoal,
+      buildBackupTakenGoals,
+    ),
+  };
 }
 
 /**

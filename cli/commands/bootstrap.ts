@@ -35,12 +35,14 @@ export const bootstrapDeclaration = declareCommand({
   positionals: { file: regionFilePositional },
   options: {
     check: declareSwitch('Print the differences between the region and its file, and change nothing'),
+    prepare: declareSwitch('Do all that needs no data, while the application still works on its old server'),
     ...regionOptions,
   },
   examples: [
     ['cfha bootstrap region.yaml --plan', 'see what would change'],
     ['cfha bootstrap region.yaml --plan --verbose', 'also see each command'],
     ['cfha bootstrap region.yaml', 'build the region; after an interruption, run the command again'],
+    ['cfha bootstrap region.yaml --prepare', 'before a move: afterwards only the copy is downtime'],
     ['cfha bootstrap region.yaml --check', 'compare a running region with its file'],
     ['cfha bootstrap region.yaml --replace db2', 'db2 is lost for good, and a new machine takes its place'],
     ['cfha bootstrap region.yaml --remove db1 --remove db2', 'move the region to the new nodes in the file'],
@@ -52,7 +54,8 @@ export const bootstrapDeclaration = declareCommand({
     3: 'the region differs from its file: --check has found a difference, or a change waits for --restart',
     130: 'interrupted',
   },
-  run: (options, context) => runOnRegion(options, context),
+  run: ({ prepare, ...options }, context) =>
+    runOnRegion({ ...options, move: prepare ? 'prepare' : undefined }, context),
 });
 
 export const applyDeclaration = declareCommand({

@@ -77,6 +77,7 @@ const reasonsByRefusedKey: Readonly<Record<string, string>> = {
   fencing:
     'only the power drills of cfha sites verify use a fence device, so add this key to the copy of global.yaml from which they run',
   'postgres.archive': 'a pair has the key archive, beside postgres',
+  'postgres.source.clone.follow': 'only a region can follow its source',
   'postgres.source.backup': 'a pair cannot be built from a backup; run cfha backup restore, and use in_place',
   'backup.repository': `a repository is pgBackRest’s; ${ownArchiveText}`,
   'backup.pgbackrest': ownArchiveText,

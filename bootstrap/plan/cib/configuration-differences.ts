@@ -27,6 +27,28 @@ import { findFencePlacementDifferences } from './fence-placement-differences.ts'
  */
 export function findCibDifferences(wanted: DesiredConfiguration, found: Configuration): CibDifference[] {
   return [
+    ...findOptionAndResourceDifferences(wanted, found),
+    ...wanted.resources.filter(isVirtualIp).flatMap(({ id }) => findMigrationThresholdDifferences(id, found)),
+    ...findFencePlacementDifferences(wanted, found),
+    ...findCloneDifferences(wanted.clone, found),
+    ...findPlacementDifferences(wanted, found),
+    ...findConstraintDifferences(wanted, found),
+    ...wanted.levels.flatMap((level) => findFencingLevelDifferences(level, found)),
+  ];
+}
+
+/** Like `findCibDifferences`, for a cluster that has its fence devices, but no other resource yet. */
+export function findFencingDifferences(wanted: DesiredConfiguration, found: Configuration): CibDifference[] {
+  const resources = wanted.resources.filter(({ agent }) => agent.startsWith('stonith:'));
+  return [
+    ...findOptionAndResourceDifferences({ ...wanted, resources }, found),
+    ...findFencePlacementDifferences(wanted, found),
+    ...wanted.levels.flatMap((level) => findFencingLevelDifferences(level, found)),
+  ];
+}
+
+function findOptionAndResourceDifferences(wanted: DesiredConfiguration, found: Configuration): CibDifference[] {
+  return [
     ...findNvpairDifferences('property', [wanted.properties, found.properties], (pcs, pairs) =>
       pcs.properties(pairs, found.propertyNames),
     ),
@@ -35,12 +57,6 @@ export function findCibDifferences(wanted: DesiredConfiguration, found: Configur
       pcs.defaults(pairs),
     ),
     ...wanted.resources.flatMap((resource) => findResourceDifferences(resource, getOwn(found.resources, resource.id))),
-    ...wanted.resources.filter(isVirtualIp).flatMap(({ id }) => findMigrationThresholdDifferences(id, found)),
-    ...findFencePlacementDifferences(wanted, found),
-    ...findCloneDifferences(wanted.clone, found),
-    ...findPlacementDifferences(wanted, found),
-    ...findConstraintDifferences(wanted, found),
-    ...wanted.levels.flatMap((level) => findFencingLevelDifferences(level, found)),
   ];
 }
 

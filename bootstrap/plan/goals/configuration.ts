@@ -13,6 +13,7 @@ import type { Command, Goal } from '../goal.ts';
 import {
   findCibDifferences,
   findDeadtimeDifferences,
+  findFencingDifferences,
   isFixableDuringAdoption,
   listEditCommands,
   postgresRestartText,
@@ -73,6 +74,26 @@ export function buildResourcesConfiguredGoal(context: RegionContext): Goal {
       ...(open(facts).length === 0 ? [] : listCibUpdateCommands(context, open(facts))),
     ],
   };
+}
+
+/** The part of `buildResourcesConfiguredGoal` that needs no database. */
+export function buildFencingConfiguredGoal(context: RegionContext): Goal {
+  const open = (facts: Facts): CibDifference[] => {
+    const found = findClusterFacts(facts)?.configuration ?? emptyConfiguration;
+    const wanted = buildDesiredConfiguration(context.spec, context.layout, findClusterHost(facts)?.corosync);
+    return findFencingDifferences(wanted, found);
+  };
+  return {
+    id: 'cluster/fencing',
+    title: 'Pacemaker has the fence device',
+    lacks: (facts) => listDescriptions(open(facts)),
+    commands: (facts) => listCibUpdateCommands(context, open(facts)),
+  };
+}
+
+/** Returns the commands that write into `copies.changed` the CIB that `buildResourcesConfiguredGoal` would push. */
+export function listResourceEditCommands(context: RegionContext, facts: Facts, copies: CibCopies): Command[] {
+  return listCibCopyEditCommands(context, copies, selectWithoutRestart(findConfigurationDifferences(context, facts)));
 }
 
 function listParameterChanges(context: RegionContext, facts: Facts): CibDifference[] {

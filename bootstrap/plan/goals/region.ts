@@ -67,6 +67,22 @@ export function buildRegionHealthyGoal(context: RegionContext): Goal {
   };
 }
 
+/** The first part of `buildRegionHealthyGoal`, from which on clients can work. */
+export function buildRegionWritableGoal(context: RegionContext): Goal {
+  return {
+    ...buildRegionHealthyGoal(context),
+    id: 'region/writable',
+    title: `the database answers at ${getClientAddress(context.spec)}`,
+    lacks: (facts) => {
+      const primary = findPrimary(context, facts);
+      return primary === undefined
+        ? describeMissingPrimary(context, facts)
+        : findPrimaryProblems(context, facts, primary);
+    },
+    commands: () => [],
+  };
+}
+
 /** Names the first stage that a starting region has not passed: a promotion, the virtual IP, replication. */
 function describeNextStage(context: RegionContext, facts: Facts): string[] {
   const cluster = findClusterFacts(facts);

@@ -78,6 +78,11 @@ const sourceSchema = mapping({
       ...serverAddressKeys,
       user: key(anyRoleName, 'role with the REPLICATION attribute'),
       password: key(passwordSourceSchema, 'password of the role'),
+      follow: key(
+        flag.optional(),
+        'every node streams from the server, which stays in use until [`cfha cutover`](build/move.md); the role must be a superuser',
+        'bootstrap copies the server once, and starts the region',
+      ),
     }).optional(),
     'take a base backup of a running server',
     'no server',

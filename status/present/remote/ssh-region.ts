@@ -33,14 +33,15 @@ export function createSshRegion(
 ): RemoteRegion {
   // An older node does not know --verbose, but its JSON has the evidence.
   const query = async (json: boolean): Promise<RemoteAnswer> =>
-    question.verbose === true && !json
-      ? formatEvidence(await queryNodes(nodes, true, question))
-      : queryNodes(nodes, json, question);
+    (question.verbose === true && !json ? formatEvidence(await queryNodes(nodes, true, question)) : undefined) ??
+    queryNodes(nodes, json, question);
   return { name: nodes.region, query };
 }
 
-function formatEvidence(answer: RemoteAnswer): RemoteAnswer {
+/** Returns undefined for the status of a move, which has no evidence. */
+function formatEvidence(answer: RemoteAnswer): RemoteAnswer | undefined {
   if ('problem' in answer) return answer;
+  if ('move' in parseObject(answer.stdout)) return undefined;
   const status = parseStatusJson(answer.stdout);
   return status === undefined
     ? { code: 1, problem: `${answer.node}: cfha status printed no report`, slow: false }

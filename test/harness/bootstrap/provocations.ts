@@ -827,6 +827,9 @@ export const ofBackups = [
   'PGBACKREST_LACKS_FEATURE',
 ] as const;
 
+/** Findings about a move: provoked in test/unit/bootstrap/cutover/ and in the suite cutover. */
+export const ofMoves = ['MOVE_REFUSED', 'SOURCE_SLOTS_UNLIMITED', 'SOURCE_HAS_STANDBYS'] as const;
+
 /** Findings about `--replace`: provoked in replacement.ts. */
 export const ofReplacement = ['REPLACED_IS_MEMBER', 'REPLACED_WITHOUT_PRIMARY'] as const;
 

@@ -19,6 +19,7 @@ import { benchFailover } from './failover/comparison.ts';
 import { chooseWorks, subjects, type Choice, type Subject } from './failover/rows.ts';
 import { benchIdle } from './idle.ts';
 import { benchMonitor } from './monitor.ts';
+import { benchMove } from './move.ts';
 import { benchRejoin } from './rejoin.ts';
 import { benchServe } from './serve.ts';
 import { benchTable } from './table.ts';
@@ -31,6 +32,7 @@ const usage = `scripts/bench NAME [--json] [--rounds 20] [--repeats 1] [--minute
   scale        crash, power loss and switchover of cfha under pgbench, beside the same without load; the crash also of Patroni (10 rounds)
   bootstrap    from bare servers to a healthy region: seconds, goal by goal (as many rounds as --rounds, 1 if not given)
   commands     bootstrap, verify --static, apply --plan and status of this build and of 1.2.0, in turn (5 rounds after one bootstrap each)
+  move         the downtime of a move by cfha cutover (--sizes 0.1,5 needs four times the largest as free space)
   monitor      the steady monitor: wall and CPU time on primary and standby, and processes started
   idle         CPU and memory of each service on an idle primary and standby (for as many minutes as --rounds, 3 if not given)
   serve        the endpoint at 1000 requests a second (for as many seconds as --rounds), and while its server hangs
@@ -66,6 +68,7 @@ const benches: Readonly<Record<string, Bench>> = {
     benchChoice('scale', readChoice(options, { hasSmall: false, sizes: options.sizes || '1,10' }), options),
   bootstrap: onOwnStage({}, (stage, { rounds }) => benchBootstrap(stage, Number(rounds || '1'))),
   commands: onOwnStage({}, (stage, { rounds }) => benchCommands(stage, Number(rounds || '5'))),
+  move: onOwnStage({}, (stage, { sizes }) => benchMove(stage, readSizes(sizes || '0.1,5'))),
   monitor: onStage(benchMonitor),
   idle: (options) => onStage(benchIdle)({ ...options, rounds: options.rounds || '3' }),
   serve: onStage(benchServe),

@@ -196,6 +196,9 @@ export const parts: readonly Part[] = [
     'the evidence about a former primary, against PostgreSQL’s own word on random histories; rejoins killed anywhere',
   ),
   suite('executable', 'the executable on real servers, killed at every step'),
+  suite('cutover', 'a region is built while its old server works, and takes over, killed at every step', {
+    testbed: 'own',
+  }),
   suite('jobs', 'backups, maintenance, scans and poolers of a region file, on the testbed', { testbed: 'test' }),
   suite('daytwo', 'status, checks, alerts, history, events and reports in provoked states; balancers and clients', {
     testbed: 'test',

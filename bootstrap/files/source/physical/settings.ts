@@ -65,7 +65,8 @@ export function deriveCarryRules({ spec, layout }: Region): CarryRules {
   return {
     isCopy,
     reserved: [...reserved, ...paths, ...socketLimits, ...['ssl', 'ssl_cert_file', 'ssl_key_file'].filter(isOwn)],
-    chosen: Object.keys(settings),
+    // A server that the nodes follow has this limit for the move, and for its own disk.
+    chosen: [...Object.keys(settings), ...(source.clone?.follow === true ? ['max_slot_wal_keep_size'] : [])],
     defaults: Object.fromEntries(own.map(({ name, value }) => [name, value])),
   };
 }

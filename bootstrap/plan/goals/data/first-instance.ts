@@ -62,31 +62,38 @@ function buildCollationCommand(context: RegionContext, server: PrivateServer): C
 }
 
 /**
- * Returns the commands that build the instance in a temporary directory, and then rename that directory to the data
- * directory.
+ * The commands that build the instance in a temporary directory, and then rename that directory to the data directory.
+ * `discard` leaves the temporary directory empty, and `attach` gives the tablespaces and the WAL their places.
  */
-function listNewInstanceCommands(context: RegionContext): Command[] {
+type CopyStages = Readonly<Record<'discard' | 'fill' | 'recover' | 'roles' | 'attach' | 'finish', Command[]>> &
+  Readonly<{ rename: Command }>;
+
+export function listCopyStages(context: RegionContext): CopyStages {
   const { layout, serverFiles, accessFile } = context;
   const { building, data, first } = layout;
   const { discard, fill, recover, attach, finish } = buildCopyCommands(context);
   const wal = buildFirstWalCommands(context);
-  return [
-    ...discard,
-    ...wal.discard,
-    prepareDirectoryCommand(context, first.name),
-    ...listFillDataDirectoryCommands(context),
-    ...fill,
-    ...[...serverFiles, accessFile].map((file) =>
-      writeFileCommand(first.name, { ...file, path: file.path.replace(data, () => building) }),
-    ),
-    buildIncludeCommand(context, building),
-    ...recover,
-    ...listDatabaseCommands(context, building),
-    ...attach,
-    ...wal.attach,
-    renameDirectoryCommand(context, first.name),
-    ...finish,
-  ];
+  return {
+    discard: [...discard, ...wal.discard, prepareDirectoryCommand(context, first.name)],
+    fill: [
+      ...listFillDataDirectoryCommands(context),
+      ...fill,
+      ...[...serverFiles, accessFile].map((file) =>
+        writeFileCommand(first.name, { ...file, path: file.path.replace(data, () => building) }),
+      ),
+      buildIncludeCommand(context, building),
+    ],
+    recover: [...recover],
+    roles: listDatabaseCommands(context, building),
+    attach: [...attach, ...wal.attach],
+    rename: renameDirectoryCommand(context, first.name),
+    finish: [...finish],
+  };
+}
+
+function listNewInstanceCommands(context: RegionContext): Command[] {
+  const { discard, fill, recover, roles, attach, rename, finish } = listCopyStages(context);
+  return [...discard, ...fill, ...recover, ...roles, ...attach, rename, ...finish];
 }
 
 /**
@@ -164,11 +171,13 @@ function listDatabaseCommands(context: RegionContext, folder: string): Command[]
       : ['synchronous_standby_names=', 'max_worker_processes=0', 'max_logical_replication_workers=0']),
   ];
   const start = startServerArgv(context, folder, options);
-  const { before, after } = listSourceCommands(context, folder);
+  // A cutover has stopped the source, and its clients wait.
+  const isCutover = context.move === 'cutover';
+  const { before, after } = isCutover ? { before: [], after: [] } : listSourceCommands(context, folder);
   return [
     ...ifLinked('create a link for the private socket', ['ln', '-sfT', '--', folder, socket]),
     buildFirstNodeCommand(context, 'start the new instance with a private socket and without TCP', start),
-    ...listSuperuserCommands(context, folder, start),
+    ...(isCutover ? [] : listSuperuserCommands(context, folder, start)),
     ...before,
     {
       ...buildFirstNodeCommand(context, 'create roles and databases', runSqlArgv(context, socket)),
