@@ -170,7 +170,6 @@ export const limits = {
     max: 400 * megabyte,
     unit: 'bytes',
   },
-  // The numbers of the rows that a drill's client writes in seven hours.
   drillResult: { of: 'the result of a query in a drill', max: 32 * megabyte, unit: 'bytes' },
   programOutput: { of: 'the output of a program', max: 64 * megabyte, unit: 'bytes', beyond: 'the program is ended' },
 } as const satisfies Readonly<Record<string, Limit>>;

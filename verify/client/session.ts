@@ -27,14 +27,14 @@ export type DatabaseTarget = Readonly<{
 }>;
 
 const connectTimeoutMs = 1000;
-const queryTimeoutMs = 2000;
+export const queryTimeoutMs = 2000;
 
-export function openDrillSession(target: DatabaseTarget): Promise<Session> {
+export function openDrillSession(target: DatabaseTarget, timeoutMs = queryTimeoutMs): Promise<Session> {
   return openGuardedSession({
     ...target,
     as: getOwnIdentity(),
     application: 'cfha verify',
-    timeoutMs: queryTimeoutMs,
+    timeoutMs,
     connectMs: connectTimeoutMs,
     maxBytes: limits.drillResult.max,
   });

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import type { Row } from '../../lib/postgres/client/session.ts';
 import { classifyWriteError, type Write, type WriteHistory } from '../measure/writes.ts';
-import { openDrillSession, type Session, type DatabaseTarget } from './session.ts';
+import { openDrillSession, queryTimeoutMs, type Session, type DatabaseTarget } from './session.ts';
 
 const writeIntervalMs = 20;
 const reconnectPauseMs = 100; // between attempts to connect
@@ -32,7 +32,7 @@ export type WriteTargets = DatabaseTarget | readonly DatabaseTarget[];
 /**
  * Returns a session that reconnects after an error. With several addresses, each reconnection tries the next address.
  */
-export function createReconnectingSession(targets: WriteTargets) {
+export function createReconnectingSession(targets: WriteTargets, timeoutMs = queryTimeoutMs) {
   const all = [targets].flat();
   let at = 0;
   let session: Session | undefined;
@@ -42,7 +42,7 @@ export function createReconnectingSession(targets: WriteTargets) {
       const target = all[at];
       if (target === undefined) throw new Error('there is no address for writes');
       try {
-        return (session ??= await openDrillSession(target));
+        return (session ??= await openDrillSession(target, timeoutMs));
       } catch (error) {
         next();
         throw error;
@@ -124,8 +124,8 @@ export function startWriter(targets: WriteTargets): Writer {
       state.stopped = true;
       await done;
       const endedMs = timeOfDayMs();
-      const present = await readRowsBack(own, run);
       own.drop();
+      const present = await readRowsBack(targets, run, writes.length);
       return { writes, present, beganMs, endedMs };
     },
   };
@@ -147,16 +147,30 @@ async function writeRow(own: ReconnectingSession, run: string, n: number): Promi
   }
 }
 
-async function readRowsBack(own: ReconnectingSession, run: string): Promise<ReadonlyMap<number, number> | undefined> {
-  const end = performance.now() + readBackLimitMs;
-  const sql = `select n, count(*) as times from ${drillSchemaName}.writes where run = $1 group by n`;
-  while (performance.now() < end) {
+// Neighbouring numbers that were stored equally often form one row, so the answer does not grow with the drill's length.
+const readBackSql = `select min(n) as first, max(n) as last, times from (
+  select n, count(*) as times, n - row_number() over (partition by count(*) order by n) as stretch
+  from ${drillSchemaName}.writes where run = $1 group by n) numbers group by times, stretch`;
+
+/** `written`: the last number that the client has sent. */
+export async function readRowsBack(
+  targets: WriteTargets,
+  run: string,
+  written: number,
+): Promise<ReadonlyMap<number, number> | undefined> {
+  // The query reads each row, so its time limit grows with them.
+  const own = createReconnectingSession(targets, queryTimeoutMs + written / 10);
+  for (const end = performance.now() + readBackLimitMs; performance.now() < end; await sleep(reconnectPauseMs)) {
     try {
-      const rows = await (await own.connected()).query(sql, [run]);
-      return new Map(rows.map((row) => [Number(row['n']), Number(row['times'])]));
+      const present = new Map<number, number>();
+      for (const { first, last, times } of await (await own.connected()).query(readBackSql, [run]))
+        for (let n = Math.max(1, Number(first)); n <= Math.min(written, Number(last)); n++)
+          present.set(n, Number(times));
+      return present;
     } catch {
+      // The loop tries again: the server may still be starting.
+    } finally {
       own.drop();
-      await sleep(reconnectPauseMs);
     }
   }
   return undefined;

@@ -2,7 +2,7 @@
 import { deepEqual, match } from 'node:assert/strict';
 import { startDefaultClients } from '../../../verify/client/default-clients.ts';
 import { startTransfers } from '../../../verify/client/transfers.ts';
-import { createDrillSchema } from '../../../verify/client/writer.ts';
+import { createDrillSchema, readRowsBack } from '../../../verify/client/writer.ts';
 import { describeClientWaits } from '../../../verify/measure/client-waits.ts';
 import { findTransferProblems } from '../../../verify/measure/transfers.ts';
 import { startPrimary, type World } from '../../harness/backup/servers.ts';
@@ -50,7 +50,25 @@ async function damageTransfers(world: World): Promise<void> {
   ]);
 }
 
+async function readBackHalfADay(world: World): Promise<void> {
+  const server = await startPrimary(world, 'archive_mode = off');
+  await createDrillSchema(loginAt(server));
+  const written = 12 * 3600 * 50;
+  const insert = "insert into cfha_verify.writes (run, n) select 'long', n from";
+  await sql(server, `${insert} generate_series(1, ${written}) n where n <> 7; ${insert} generate_series(9, 10) n`);
+  const present = await readRowsBack(loginAt(server), 'long', written);
+  deepEqual(
+    [present?.size, ...[6, 7, 8, 9, 10, 11, written].map((n) => present?.get(n))],
+    [written - 1, 1, undefined, 1, 2, 2, 1, 1],
+  );
+}
+
 export const clientCases: readonly Case<World>[] = [
+  {
+    level: 'full',
+    name: 'drills: the rows of twelve hours are read back, with a lost and two double ones',
+    play: readBackHalfADay,
+  },
   {
     level: 'release',
     name: 'drills: default clients return after a crash, and one that hangs is reported',
