@@ -5,6 +5,7 @@ import { getCurrentChange, type HoldingHosts, type NodeRefusal } from '../lib/ch
 import { lockedCode, testLockArgv } from '../lib/changes/holder.ts';
 import { describeCaller } from '../lib/host/login/caller.ts';
 import { findLastLine } from '../lib/host/hosts.ts';
+import type { Output } from '../lib/host/terminal.ts';
 import type { Message } from '../region/messages.ts';
 
 export type NodesLock = { readonly release: () => Promise<void> };
@@ -47,4 +48,15 @@ export async function findLockedNode(hosts: HoldingHosts, names: readonly string
     return 'refused' in result && result.code === lockedCode ? [toMessage({ ...result, node })] : [];
   };
   return (await Promise.all(names.map(test))).flat()[0];
+}
+
+/** `--plan` changes nothing, so it takes no lock, and another change is only a reason for a warning. */
+export async function warnInPlaceOfLock(
+  hosts: HoldingHosts,
+  names: readonly string[],
+  { err }: Pick<Output, 'err'>,
+): Promise<NodesLock> {
+  const busy = await findLockedNode(hosts, names);
+  if (busy?.code === 'HOST_LOCKED') err(`cfha: warning: another change is under way: ${busy.holder}\n`);
+  return { release: () => Promise.resolve() };
 }

@@ -1,6 +1,6 @@
 // The steps of `cfha bootstrap` and `cfha apply`: read the region file, read the nodes' installed software, and run the
 // preflight checks. Then print the plan, or bring the nodes into each desired state (goal).
-import { connectHosts, type Connections } from '../lib/host/connections.ts';
+import { connectHosts, selectConnectionMode, type Connections } from '../lib/host/connections.ts';
 import { openRunLog } from './apply/run-log.ts';
 import { adaptStepsToMove, findMoveProblems, findMoveStage } from './cutover/run.ts';
 import { runPreflightAndGoals, type RunSteps } from './goal-run.ts';
@@ -63,7 +63,7 @@ export async function bootstrapRegion(request: BootstrapRequest): Promise<ExitCo
   }
   request.printer.hint(`region ${read.spec.region}: inspecting the nodes`);
   request.printer.activity('reading the state of the nodes');
-  const hosts = connectHosts(read.spec, request.file.folder);
+  const hosts = connectHosts(read.spec, request.file.folder, selectConnectionMode(request.mode !== 'apply'));
   try {
     return await surveyAndBootstrap(request, read, hosts);
   } finally {

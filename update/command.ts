@@ -3,9 +3,9 @@ import { performChange, type ChangeOptions, type ChangeTerminal, type Proposal }
 import { createFailureReporter, createReporter, identifyLosses, type Report } from '../lib/command/plan.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { dirname, resolve } from 'node:path';
-import { describeLockFailure, lockNodes } from '../bootstrap/nodes-lock.ts';
+import { describeLockFailure, lockNodes, warnInPlaceOfLock } from '../bootstrap/nodes-lock.ts';
 import { readRegionFileWithoutPasswords } from '../region/file/file-without-passwords.ts';
-import { connectHosts, type Connections } from '../lib/host/connections.ts';
+import { connectHosts, selectConnectionMode, type Connections } from '../lib/host/connections.ts';
 import { cleanLine } from '../lib/host/foreign-text.ts';
 import { isOwnAddress } from '../lib/host/network/own-addresses.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
@@ -36,7 +36,7 @@ export async function procedureCommand(options: ProcedureOptions, terminal: Chan
     return proposeSteps(region, await mindTransactions({ ...region, findPrimary }, plan, options), fail);
   };
   return performProcedure(
-    { spec, hosts: connectHosts(spec, dirname(resolve(options.file))), propose },
+    { spec, hosts: connectHosts(spec, dirname(resolve(options.file)), selectConnectionMode(options.plan)), propose },
     options,
     terminal,
   );
@@ -50,7 +50,7 @@ export type ProposeProcedure = (
 
 type ProcedureTarget = Readonly<{ spec: ProcedureHosts['spec']; hosts: Connections; propose: ProposeProcedure }>;
 
-/** Holds the lock of the nodes from the plan to the last step, and then closes the connections. */
+/** Except with --plan, holds the lock of the nodes from the plan to the last step, and then closes the connections. */
 export async function performProcedure(
   target: ProcedureTarget,
   options: ProcedureOptions,
@@ -59,7 +59,8 @@ export async function performProcedure(
   const report = createLinePrinter('progress', createReporter(options.json, terminal));
   const fail = createFailureReporter(options.json, terminal);
   const region = { spec: target.spec, hosts: target.hosts, report };
-  const lock = await lockNodes(region.hosts, listNodes(region));
+  const nodes = listNodes(region);
+  const lock = await (options.plan ? warnInPlaceOfLock(region.hosts, nodes, terminal) : lockNodes(region.hosts, nodes));
   // The names of the former data contain this time, so the plan after the question must use the same.
   const startMs = timeOfDayMs();
   const propose = async (): Promise<Proposal> => {

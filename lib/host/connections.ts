@@ -81,6 +81,9 @@ const usualSettingsArgv = ['sh', '-c', `unset ${regionVariable}; umask 022; exec
  */
 type ConnectionMode = 'patient' | 'impatient' | KeepAlive;
 
+/** A plan has the patience of its run, but does not wait for the programs of another change. */
+export const selectConnectionMode = (isPlan: boolean): ConnectionMode => (isPlan ? {} : 'patient');
+
 type NodeLogins = Readonly<{ nodes: readonly Readonly<{ name: string; address: string }>[]; ssh: SshSettings }>;
 
 /**

@@ -18,7 +18,7 @@ import { describeRegion, type RegionSpec } from '../../region/file/schema.ts';
 import type { BootstrapRequest, BootstrapRunContext } from '../../bootstrap/request.ts';
 import { collectFindings, findOptionProblems, listSurveyFindings } from '../../bootstrap/run.ts';
 import type { Problem } from '../../lib/config-file/yaml-file.ts';
-import { connectHosts, type Connections } from '../../lib/host/connections.ts';
+import { connectHosts, selectConnectionMode, type Connections } from '../../lib/host/connections.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
 import { formatPairPromises, listPairPromises } from '../rules/pair-promises.ts';
 import { buildPairContext, listWitnessNodes, type PairContext } from './context.ts';
@@ -52,7 +52,11 @@ export async function bootstrapPair(request: PairRequest): Promise<ExitCode> {
   if (problems.length > 0) return reportProblems(request, problems);
   const { spec } = file;
   request.printer.hint(`${describeRegion(spec)}: inspecting the hosts`);
-  const hosts = connectHosts({ ...spec, nodes: [...spec.nodes, ...listWitnessNodes(spec)] }, request.file.folder);
+  const hosts = connectHosts(
+    { ...spec, nodes: [...spec.nodes, ...listWitnessNodes(spec)] },
+    request.file.folder,
+    selectConnectionMode(request.mode !== 'apply'),
+  );
   try {
     return await surveyAndBootstrap(request, file, hosts);
   } finally {

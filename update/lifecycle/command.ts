@@ -1,12 +1,12 @@
 // Runs `cfha stop`, `cfha start` and `cfha remove`. Each plans from the state of the nodes, and has only steps that are
 // safe to repeat.
 import { dirname, resolve } from 'node:path';
-import { describeLockFailure, findLockedNode, lockNodes } from '../../bootstrap/nodes-lock.ts';
+import { describeLockFailure, findLockedNode, lockNodes, warnInPlaceOfLock } from '../../bootstrap/nodes-lock.ts';
 import { readRegionSpec } from '../../region/file/file-without-passwords.ts';
 import { getCurrentChange } from '../../lib/changes/current.ts';
 import { performChange, type ChangeOptions, type ChangeTerminal, type Proposal } from '../../lib/command/change.ts';
 import { createFailureReporter, createReporter, identifyLosses, type Report } from '../../lib/command/plan.ts';
-import { connectHosts } from '../../lib/host/connections.ts';
+import { connectHosts, selectConnectionMode } from '../../lib/host/connections.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Planner, StepPlan } from './plan.ts';
@@ -20,13 +20,13 @@ export async function lifecycleCommand(
 ): Promise<number> {
   const spec = readRegionSpec(options.file, terminal);
   if (spec === undefined) return 2;
-  const hosts = connectHosts(spec, dirname(resolve(options.file)));
+  const hosts = connectHosts(spec, dirname(resolve(options.file)), selectConnectionMode(options.plan));
   const report = (says: string): void =>
     createReporter(options.json, terminal)('wait', { says }, cleanLine(says, 1000));
-  const busy = await findLockedNode(hosts, hosts.names);
+  const busy = options.plan ? undefined : await findLockedNode(hosts, hosts.names);
   const silent = busy === undefined ? await findSilentNodes(hosts) : new Map<string, string>();
   const present = hosts.names.filter((node) => !silent.has(node));
-  const lock = busy ?? (await lockNodes(hosts, present));
+  const lock = busy ?? (await (options.plan ? warnInPlaceOfLock(hosts, present, terminal) : lockNodes(hosts, present)));
   const plan = async (): Promise<Proposal> => {
     if (!('release' in lock)) return { refused: describeLockFailure(lock) };
     try {

@@ -3,7 +3,7 @@ import type { ChangeOptions } from '../../lib/command/change.ts';
 import { findDrift, type Differences } from '../../bootstrap/apply/drift.ts';
 import type { RegionFile } from '../../region/file/region-file.ts';
 import { listAgentParameters, type RegionSpec } from '../../region/file/schema.ts';
-import { connectHosts, type Connections } from '../../lib/host/connections.ts';
+import { connectHosts, selectConnectionMode, type Connections } from '../../lib/host/connections.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
 import { isOwnAddress } from '../../lib/host/network/own-addresses.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -110,7 +110,7 @@ function selectGapAndLossLimits(
 
 /** Returns the differences between the region and its region file. */
 function readDrift({ spec, passwords, certificates, folder }: RegionFileContent): Promise<Differences> {
-  const hosts = connectHosts(spec, folder);
+  const hosts = connectHosts(spec, folder, selectConnectionMode(true));
   return findDrift({ spec, passwords, certificates }, hosts).finally(hosts.close);
 }
 

@@ -5,7 +5,7 @@ import { waitAloud } from '../../lib/command/patience.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { formatProblem } from '../../lib/config-file/yaml-file.ts';
 import { parseRegionFile } from '../../region/file/region-file.ts';
-import { connectHosts, useThisHost } from '../../lib/host/connections.ts';
+import { connectHosts, selectConnectionMode, useThisHost } from '../../lib/host/connections.ts';
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -77,7 +77,7 @@ async function readStaticFacts(
     return { ...(await collectFacts(await requireOwnNode(), resource, { err })), drift: undefined };
   const region = readRegionFile(file, err);
   if (region === undefined) return undefined;
-  const hosts = connectHosts(region.spec, region.folder);
+  const hosts = connectHosts(region.spec, region.folder, selectConnectionMode(true));
   try {
     const facts = await collectFacts(hosts, resource, { err });
     return { ...facts, ...(await waitAloud(findDrift(region, hosts), `the comparison with ${file}`, { err })) };

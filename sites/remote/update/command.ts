@@ -1,6 +1,6 @@
 // cfha update for a pair. The record, the lock, the question and the progress are those of a region's update.
 import type { ChangeTerminal } from '../../../lib/command/change.ts';
-import { connectHosts } from '../../../lib/host/connections.ts';
+import { connectHosts, selectConnectionMode } from '../../../lib/host/connections.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { formatLastOutputLines } from '../../../lib/jobs/programs.ts';
@@ -23,7 +23,7 @@ export function updatePair(pair: DescribedPair, options: ProcedureOptions, termi
   const addresses = pair.witnesses?.hosts ?? [];
   const all = [...nodes, ...addresses.map((address) => ({ name: address, address }))];
   if (refusesOwnReboot(all, options, terminal)) return Promise.resolve(2);
-  const hosts = connectHosts({ nodes: all, ssh: pair.ssh }, '/');
+  const hosts = connectHosts({ nodes: all, ssh: pair.ssh }, '/', selectConnectionMode(options.plan));
   const propose: ProposeProcedure = async (connected, { startMs, fail }) => {
     const config = await fetchInstalledConfig(pair, hosts);
     const spared = options.back === true ? [] : await listClusterNodes(hosts, addresses);

@@ -54,8 +54,9 @@ async function playUpdate(team: Team): Promise<void> {
     'verify region.yaml --yes',
   ])
     assert.match(await bob.expectExit(2, line), /another change is under way: cfha update by alice/);
-  for (const command of ['cleanup', 'switchover'])
+  for (const command of ['cleanup', 'switchover', 'update', 'stop'])
     assert.match((await bob.cfha(`${command} region.yaml --plan`)).text, /warning: another change is under way/);
+  assert.match((await bob.cfha('apply region.yaml --plan')).text, /goals to reach|all goals are reached/);
   await shell(stage, 'admin', `kill -9 "$(cat ${alice.path}/pid)"`);
   await first;
   await untilPrinted(
