@@ -1,6 +1,6 @@
 // A site behind an administrator's firewall, while the client writes.
 import { sites, type Pair } from '../../harness/sites/pair.ts';
-import { cfha } from '../../harness/sites/tell.ts';
+
 import { offerPackages } from '../../harness/testbed/disks/packages.ts';
 import { addressOf } from '../../harness/testbed/layout.ts';
 import { expect, waitUntil } from '../../harness/waiting.ts';
