@@ -3,10 +3,7 @@
 // locations come from the archive.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { callNode, type Hosts } from '../../lib/host/hosts.ts';
-import type { Argv } from '../../lib/host/processes/exec.ts';
 import type { RegionContext } from '../context.ts';
-import { remarkFunction } from '../files/source/clients.ts';
-import { listDestinationWords, tablespaceFunctions, type Destination } from '../files/source/tablespaces.ts';
 import type { Facts } from '../look/facts.ts';
 import { measurePlaces } from '../look/source/places.ts';
 import type { Message } from '../../region/messages.ts';
@@ -17,24 +14,6 @@ import { freeLocationsCall } from '../../node/data/free-location.ts';
 import { serviceUser } from '../files/data-directory.ts';
 
 export type Inspector = { readonly context: RegionContext; readonly hosts: Pick<Hosts, 'run'> };
-
-// The restore has left such a tablespace in cfha_tablespaces/OID.
-const placeProgram = `${tablespaceFunctions}${remarkFunction}umask 077
-for files in "$1"/cfha_tablespaces/[0-9]*; do
-  [ -d "$files" ] || continue
-  stage_location "\${files##*/}" ''
-  find "$files" -mindepth 1 -maxdepth 1 -exec mv -t "$staged" -- {} +
-  relink "$1/pg_tblspc/\${files##*/}" "$staged"; rmdir -- "$files"
-done
-remove_if_empty "$1/cfha_tablespaces"`;
-
-/**
- * Returns the service user's command that stages the tablespaces whose locations were not free. The output is for
- * `listMoveNotes`.
- */
-export function placeTablespacesArgv(destination: Destination, building: string): Argv {
-  return ['sh', '-euc', placeProgram, 'place-tablespaces', ...listDestinationWords(destination), building];
-}
 
 /** Returns the findings about the directories and the room that a restore needs on each node. */
 export async function checkPlaces(

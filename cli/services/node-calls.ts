@@ -124,4 +124,5 @@ export const nodeCalls: CallLoaders = new Map<string, () => Promise<AnyNodeCall>
   ['unpack-tar', async () => (await import('../../bootstrap/files/source/physical/tar-unpacking.ts')).unpackTarCall],
   ['complete-tar', async () => (await import('../../bootstrap/files/source/physical/tar-completion.ts')).completeTarCall],
   ['carry-settings', async () => (await import('../../bootstrap/files/source/physical/settings-program.ts')).carrySettingsCall],
+  ['place-tablespaces', async () => (await import('../../bootstrap/files/source/tablespaces.ts')).placeTablespacesCall],
 ]);

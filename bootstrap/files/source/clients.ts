@@ -7,7 +7,6 @@ import type { Argv, Result } from '../../../lib/host/processes/exec.ts';
 import { parseConninfo } from '../../../lib/postgres/client/conninfo.ts';
 import type { InventoryDepth } from './inventory-sql.ts';
 import { expectSuccess, tryProgram, type ProgramOptions } from './programs.ts';
-import { quoted } from '../../../lib/host/processes/shell.ts';
 import { formatSessionOptions } from '../../../lib/postgres/client/session-settings.ts';
 import { formatPrivateConnection } from '../private-socket.ts';
 
@@ -53,11 +52,6 @@ const sessionOptions = formatSessionOptions({
 const noTimeoutsScript = `\\o /dev/null
 SELECT set_config(name, '0', false) FROM pg_settings WHERE name IN ('lock_timeout', 'transaction_timeout', 'idle_session_timeout');
 \\o`;
-
-// Only 0 and 1 reach the script, because psql would execute commands in a variable that a server has filled.
-const switchesProgram = `function set(name, on) { printf "\\\\set %s %d\\n", name, on }
-NR == 1 { v = $1 + 0; set("v94", v >= 90400); set("v10", v >= 100000); set("v12", v >= 120000); set("v15", v >= 150000); set("v16", v >= 160000)
-  set("super", $2 == "on"); set("counts", depth != "catalog"); set("hashes", depth == "content" && v >= 120000) }`;
 
 // A database is invalid, with the connection limit -2, after an interrupted DROP DATABASE.
 const listDatabasesSql = `SELECT translate(encode(textsend(datname::text), 'base64'), chr(10), '') FROM pg_database
@@ -124,6 +118,7 @@ export async function tryScript(
   if (traits.code !== 0) return { ...traits, stdout: '' };
   const [number, isSuperuser] = traits.stdout.trim().split('|');
   const version = Number(number);
+  // Only 0 and 1 reach the script, because psql would execute commands in a variable that a server has filled.
   const switches = Object.entries({
     v94: version >= 90_400,
     v10: version >= 100_000,
@@ -146,72 +141,3 @@ export const splitLines = (text: string): readonly string[] => text.split('\n').
 
 /** Returns a name that a query has printed in base64. */
 export const decodeName = (base64: string): string => decodeLosslessly(Buffer.from(base64, 'base64'));
-
-/** The shell function `remark KIND NAME`, which prints a line for `listMoveNotes`. */
-export const remarkFunction = `remark() { printf 'remark %s\\t%s\\n' "$1" "$(printf '%s' "$2" | tr '\\t\\n' '??')"; }
-`;
-
-/**
- * Shell functions that need the variable `bindir`, and use `password` and the time limit `seconds` if these are set.
- * With the client encoding SQL_ASCII no server converts any text, so names and rows keep their bytes. The name of a
- * database is passed in PGDATABASE, because the option -d would take a name with `=` for a connection string.
- *
- * - `connect CONNECTION DATABASE PROGRAM …` runs a client program. `become_client` replaces the shell by that program.
- * - `run_sql CONNECTION DATABASE SQL …` runs a script of psql. Further arguments are options of psql.
- * - `run_script CONNECTION DATABASE SQL [DEPTH]` first sets the switches for `onlyIf`, by the server's version and the
- *   `InventoryDepth`.
- * - `each_database CONNECTION COMMAND …` runs the command with the name of each database that admits connections as its
- *   last argument.
- * - `decode BASE64` sets the variable `decoded`. `remarkFunction` is included.
- */
-export const clientFunctions = `become_client() {
-  export PGDATABASE="$2" PGPASSWORD="\${password:-}" PGREQUIREAUTH='!password' PGCLIENTENCODING="\${encoding:-SQL_ASCII}"
-  export PGOPTIONS='${sessionOptions}'
-  target="$1 keepalives_idle=60" program=$bindir/$3; shift 3
-  exec \${seconds:+timeout "$seconds"} "$program" -w -d "$target" "$@"
-}
-connect() (become_client "$@")
-run_sql() (
-  target=$1 database=$2 sql=$3; shift 3
-  printf '%s\\n' ${quoted(noTimeoutsScript)} "$sql" | connect "$target" "$database" psql -XAtq -v ON_ERROR_STOP=1 "$@" -f -
-)
-run_script() (
-  traits=$(run_sql "$1" "$2" "SELECT current_setting('server_version_num'), current_setting('is_superuser')") || exit
-  switches=$(printf '%s\\n' "$traits" | awk -F '|' -v depth="\${4:-catalog}" ${quoted(switchesProgram)})
-  run_sql "$1" "$2" "$switches
-$3"
-)
-decode() { decoded=$(printf '%s' "$1" | base64 -d; echo .); decoded=\${decoded%.}; }
-each_database() (
-  names=$(run_sql "$1" postgres "${listDatabasesSql}") || exit
-  shift
-  for name in $names; do decode "$name"; "$@" "$decoded"; done
-)
-${remarkFunction}`;
-
-/**
- * The shell function `with_room DIRECTORY COMMAND …` runs a command that fills a data directory and its tablespaces.
- * The function ends the command when one of their file systems has less than 512 MB and less than a twentieth free. The
- * source may be using the same file system.
- */
-export const roomFunctions = `find_full_volume() (
-  for place in "$1" "$1"/pg_tblspc/*/; do
-    [ ! -d "$place" ] || df -k --output=avail,size,target -- "$place" | awk 'NR == 2 && $1 < 524288 && $1 < $2 / 20 { sub("^[^/]*", ""); print }'
-  done | head -n 1
-)
-with_room() (
-  filled=$1; shift
-  exec 3<&0
-  "$@" <&3 3<&- &
-  worker=$!
-  until timeout --foreground 0.5 tail --pid="$worker" -s 0.02 -f /dev/null; do
-    full=$(find_full_volume "$filled")
-    [ -n "$full" ] || continue
-    { ps -o pid= --ppid "$worker"; echo "$worker"; } | xargs kill
-    wait
-    echo "the copy was stopped, because $full is almost full. Enlarge that volume, then run the same command again" >&2
-    exit 1
-  done
-  wait "$worker"
-)
-`;

@@ -1,6 +1,6 @@
 // Chooses where a new region keeps the tablespaces of its source. The source may be on the same host, and its files are
 // never touched.
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { z } from 'zod';
 import { readOrUndefined } from '../../../lib/host/files/bounded-read.ts';
 import {
@@ -13,15 +13,15 @@ import {
   leadsToDirectory,
   listMatching,
   removeFile,
+  removeIfEmpty,
 } from '../../../lib/host/files/tree.ts';
 import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
-import { volumeFunctions } from '../../../lib/postgres/data/volumes.ts';
 import { listVersionDirectories, requireNoMount } from '../../../node/data/places.ts';
-import { attach, detach, discardTablespaces, stageTablespace } from '../../../node/data/volumes.ts';
+import { attach, detach, discardTablespaces, relink, stageTablespace } from '../../../node/data/volumes.ts';
 import { decodeName, runSql, splitLines, type Client } from './clients.ts';
 import { runProgram, tryProgram } from './programs.ts';
-import type { Remark } from './remarks.ts';
+import { remarksSchema, type Remark } from './remarks.ts';
 
 /** The region that receives the tablespaces. `data`: its final data directory. */
 export const destinationSchema = z.object({ region: z.string(), version: z.number(), data: z.string() }).readonly();
@@ -78,53 +78,28 @@ export async function listSourceTablespaces(source: Client): Promise<readonly So
   return parseTablespaces(await runSql(source, 'postgres', listLocationsSql));
 }
 
-/** Returns the first arguments of a program that starts with `tablespaceFunctions`. */
-export const listDestinationWords = ({ region, version, data }: Destination): readonly string[] => [
-  region,
-  String(version),
-  data,
-];
-
-/**
- * Shell functions for the service user, which take the words of `listDestinationWords` from the program's arguments.
- *
- * - `choose_location OID LOCATION` prints the location in the region. That is the source's, or a directory below it if
- *   the source's holds files of the same version. An unknown location, or one inside a data directory, is replaced by
- *   one beside the data directory.
- * - `can_hold_tablespace LOCATION` succeeds if the user owns the directory, or can create it.
- */
-export const locationFunctions = `region=$1 major=$2 final=$3; shift 3
-${volumeFunctions}choose_location() (
-  case $2/ in "$final"/* | / | [!/]*) printf '%s\\n' "$final.tablespaces/$1"; exit ;; esac
-  above=$2
-  while [ -n "$above" ]; do
-    if [ -e "$above/PG_VERSION" ]; then printf '%s\\n' "$final.tablespaces/$1"; exit; fi
-    above=\${above%/*}
-  done
-  at=$2 n=0
-  while has_files "$at"; do n=$((n + 1)); at=$2/region-$region; [ "$n" = 1 ] || at=$at-$n; done
-  printf '%s\\n' "$at"
-)
-has_files() { set -- "$1/PG_$major"_*; [ -e "$1" ]; }
-nearest_directory() (at=$1; while [ ! -d "$at" ]; do at=$(dirname -- "$at"); done; printf '%s\\n' "$at")
-can_hold_tablespace() { if [ -e "$1" ]; then [ -d "$1" ] && [ -O "$1" ] && [ -w "$1" ]; else [ -w "$(nearest_directory "$1")" ]; fi; }
-`;
-
-/**
- * `locationFunctions`, and `stage_location OID LOCATION`. That function creates the empty directory of a staged copy,
- * and sets the variable `staged` to it. Needs `remark`.
- */
-export const tablespaceFunctions = `${locationFunctions}stage_location() {
-  chosen=$(choose_location "$1" "$2")
-  [ "$chosen" = "$2" ] || remark 'kept moved tablespace' "\${2:-$1} is now $chosen"
-  stage_tablespace "$chosen" cfha-next
-  staged=$chosen/cfha-next
-}
-`;
-
 /** Prints `OID LOCATION` for each tablespace, with the location in base64. */
-export const listLocationsSql = `SELECT oid || ' ' || translate(encode(textsend(pg_tablespace_location(oid)), 'base64'), chr(10), '')
+const listLocationsSql = `SELECT oid || ' ' || translate(encode(textsend(pg_tablespace_location(oid)), 'base64'), chr(10), '')
 FROM pg_tablespace WHERE oid >= 16384 ORDER BY oid`;
+
+/** The service user's call that stages what a restore has left in cfha_tablespaces/OID, for lack of a free location. */
+export const placeTablespacesCall = defineNodeCall({
+  name: 'place-tablespaces',
+  request: z.object({ building: z.string(), destination: destinationSchema }),
+  answer: remarksSchema,
+  run: async ({ building, destination }) => {
+    const remarks: Remark[] = [];
+    for (const files of listMatching(`${building}/cfha_tablespaces`, /^\d/).filter(leadsToDirectory)) {
+      const staged = stageLocation(destination, { oid: basename(files), location: '' }, remarks);
+      // mv copies to another file system.
+      for (const path of listMatching(files)) await runProgram(['mv', '-t', staged, '--', path]);
+      relink(`${building}/pg_tblspc/${basename(files)}`, staged);
+      removeIfEmpty(files);
+    }
+    removeIfEmpty(`${building}/cfha_tablespaces`);
+    return remarks;
+  },
+});
 
 /**
  * While this file exists, the tablespaces in their final places are those of the copy. Any other link to a final place

@@ -25,11 +25,8 @@ const word = String.raw`(?!${identifier}\.${identifier}(?!${wordCharacter}))${le
 const integer = '[-+]?(?:0x[0-9a-fA-F]+(?:[g-zG-Z][a-zA-Z]*)?|[0-9]+[a-zA-Z]*)';
 const real = String.raw`[-+]?[0-9]*\.[0-9]*(?:[eE][-+]?[0-9]+)?`;
 
-/**
- * Matches a line with a setting, in JavaScript and in Python. The groups are the name, a quoted value and a plain
- * value.
- */
-export const settingPattern = new RegExp(
+/** Matches a line with a setting. The groups are the name, a quoted value and a plain value. */
+const settingPattern = new RegExp(
   String.raw`^${blanks}(${settingName})(?:${blanks}=)?${blanks}(?:'((?:[^'\\]|\\.|'')*)'|(${word}|${integer}|${real}))${blanks}(?:#.*)?$`,
   's',
 );

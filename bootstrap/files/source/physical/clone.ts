@@ -3,7 +3,6 @@ import { removeFile } from '../../../../lib/host/files/tree.ts';
 import { keepFilesPrivate } from '../../../../lib/host/files/umask.ts';
 import { defineNodeCall } from '../../../../lib/host/node-calls/call.ts';
 import { OperationalError } from '../../../../lib/host/processes/exec.ts';
-import { quoted } from '../../../../lib/host/processes/shell.ts';
 import { baseBackupOptions, formatTablespaceMapping } from '../../../../lib/postgres/data/base-backup.ts';
 import { runSql, tryClient, trySql, type Client } from '../clients.ts';
 import { expectSuccess, runProgram, writePrivateFile } from '../programs.ts';
@@ -24,20 +23,6 @@ export async function findTablespaceObstacle(source: Client): Promise<string | u
     ? 'it has tablespaces, whose directories only a query can tell. Admit the user to the database postgres'
     : undefined;
 }
-
-/**
- * The shell function `require_no_tablespace CONNECTION`, for a role that may only replicate, and so cannot list the
- * tablespaces. The function starts a base backup to standard output, which pg_basebackup refuses if the server has a
- * tablespace. Needs `clientFunctions`.
- */
-export const tablespaceTestFunction = `require_no_tablespace() (
-  export LC_ALL=C
-  answer=$({ connect "$1" '' pg_basebackup -Ft -D - ${baseBackupOptions.probe().map(quoted).join(' ')} | head -c 1 >/dev/null; } 2>&1)
-  case $answer in *'single table'*)
-    echo 'it has tablespaces, whose directories only a query can tell. Admit the user to the database postgres' >&2; exit 1 ;;
-  esac
-)
-`;
 
 // Only this view has settings that no loaded library defines.
 const customSettingsScript = String.raw`\pset fieldsep '\037'

@@ -37,7 +37,7 @@ const tarContentsSchema = z
   })
   .readonly();
 
-export type TarContents = z.infer<typeof tarContentsSchema>;
+type TarContents = z.infer<typeof tarContentsSchema>;
 
 /** Another tar file of `pg_basebackup --format=tar`. `part`: `pg_wal`, or the OID of a tablespace. */
 type Companion = Readonly<{ part: string; path: string; bytes: number }>;

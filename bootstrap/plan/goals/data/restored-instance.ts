@@ -5,7 +5,7 @@ import { reservedSettings } from '../../../../region/file/schema/settings.ts';
 import { executablePath } from '../../../../region/inventory/paths.ts';
 import type { RegionContext } from '../../../context.ts';
 import { serviceUser } from '../../../files/data-directory.ts';
-import { listMoveNotes } from '../../../preflight/findings/source/move-notes.ts';
+import { listRemarkNotes } from '../../../preflight/findings/source/move-notes.ts';
 import {
   describePlace,
   findOwnArchiveCommand,
@@ -83,7 +83,7 @@ function buildCollectionCommand({ spec, layout: { first, building, version } }: 
     ...buildGoalCall(collectSettingsCall, { building, version, ...names }, serviceUser),
     readNotes: (result) => {
       const lost = parseCallAnswer(collectSettingsCall, result);
-      return listMoveNotes({ stdout: lost.map((rule) => `remark lost access rule\t${rule}\n`).join('') });
+      return listRemarkNotes(lost.map((name) => ({ kind: 'lost access rule', name })));
     },
   };
 }

@@ -1,6 +1,5 @@
 // The commands that copy `postgres.source` into the first node's instance, by their place in first-instance.ts.
 import { buildGoalCall, parseCallAnswer, type NodeCall } from '../../../../lib/host/node-calls/call.ts';
-import type { Argv } from '../../../../lib/host/processes/exec.ts';
 import { adaptDataCall } from '../../../../node/data/settings-files.ts';
 import type { RegionContext } from '../../../context.ts';
 import { buildSettingsEdit, serviceUser } from '../../../files/data-directory.ts';
@@ -19,11 +18,11 @@ import {
   attachingMark,
   attachTablespacesCall,
   discardTablespacesCall,
+  placeTablespacesCall,
   type Destination,
 } from '../../../files/source/tablespaces.ts';
-import { listMoveNotes, listRemarkNotes } from '../../../preflight/findings/source/move-notes.ts';
+import { listRemarkNotes } from '../../../preflight/findings/source/move-notes.ts';
 import { findBackupSource, type BackupSource } from '../../../restore/backup-source.ts';
-import { placeTablespacesArgv } from '../../../restore/places.ts';
 import type { Command } from '../../goal.ts';
 import { buildRestoreCommands } from './restored-instance.ts';
 import { asServiceUserArgv } from './standby-data.ts';
@@ -57,14 +56,6 @@ export function buildMoveCall<Request>(
     ...buildGoalCall(call, request, user),
     readNotes: (result) => listRemarkNotes(parseCallAnswer(call, result)),
   };
-}
-
-function buildRootCommand({ layout }: RegionContext, summary: string, run: Argv): Command {
-  return { on: layout.first.name, summary, run, readNotes: listMoveNotes };
-}
-
-function buildCommand(context: RegionContext, summary: string, argv: Argv): Command {
-  return buildRootCommand(context, summary, asServiceUserArgv(...argv));
 }
 
 /** Returns the function that builds the service user's commands for the running server `from`. */
@@ -160,12 +151,17 @@ function buildBackupCommands(context: RegionContext, source: BackupSource): Copy
   const { building, version } = context.layout;
   const tablespaces = buildTablespaceCommands(context);
   const { stop, restore, separate, collect } = buildRestoreCommands(context, source);
+  const place = buildMoveCall(
+    placeTablespacesCall,
+    { building, destination: describeDestination(context) },
+    serviceUser,
+  );
   return {
     ...tablespaces,
     discard: [stop, ...tablespaces.discard],
     fill: [
       restore,
-      buildCommand(context, 'place the tablespaces', placeTablespacesArgv(describeDestination(context), building)),
+      { on: context.layout.first.name, summary: 'place the tablespaces', ...place },
       separate,
       collect,
       buildCarrySettingsCommand(context, building),

@@ -1,7 +1,4 @@
-// The notes about what a move leaves behind, and about what an administrator must check in the copy. The move's
-// programs print one line `remark lost KIND` or `remark kept KIND` for each item, followed by a tab and the item's
-// name.
-import type { Result } from '../../../../lib/host/processes/exec.ts';
+// The notes about what a move leaves behind, and about what an administrator must check in the copy.
 import type { Message } from '../../../../region/messages.ts';
 import type { Remark } from '../../../files/source/remarks.ts';
 
@@ -49,12 +46,6 @@ const mostNames = 20;
 function formatNames(names: readonly string[]): string {
   const shown = names.slice(0, mostNames).map((name) => name.replaceAll(/\p{Cc}/gu, '?').slice(0, 500));
   return shown.join(', ') + (names.length > mostNames ? ` and ${String(names.length - mostNames)} more` : '');
-}
-
-/** Like `listRemarkNotes`, for the lines of a shell program. */
-export function listMoveNotes({ stdout }: Pick<Result, 'stdout'>): Message[] {
-  const lines = [...stdout.matchAll(/^remark ([^\t\n]+)\t([^\n]*)/gm)];
-  return listRemarkNotes(lines.map(([, kind = '', name = '']) => ({ kind, name })));
 }
 
 /** Returns one note for each kind of remark. Other remarks, such as a kept index, need no note. */

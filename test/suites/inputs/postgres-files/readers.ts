@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { parseAccessFile, type AccessRule } from '../../../../region/access/access-file.ts';
 import { decodeLosslessly, encodeLosslessly } from '../../../../lib/host/files/lossless-text.ts';
 import { parseAddressRange } from '../../../../lib/host/network/address.ts';
-import { configValuesFunction, parseSettingPython } from '../../../../lib/postgres/settings/config-scripts.ts';
+import { configValuesFunction } from '../../../../lib/postgres/settings/config-scripts.ts';
 import { parseConfigText } from '../../../../lib/postgres/settings/config-text.ts';
 import { asSuperuser, create, type Server } from '../../../harness/bootstrap/server.ts';
 import { accessLine, settingLine } from '../../../harness/postgres/file-texts.ts';
@@ -50,10 +50,6 @@ function runFilter(program: string, script: string, input: string): string {
   return decodeLosslessly(execFileSync(program, ['-c', script], { input: encodeLosslessly(input) }));
 }
 
-const pythonReader = `import os, re, sys
-${parseSettingPython}for name, value in map(parse, os.fsdecode(sys.stdin.buffer.read()).split("\\n")):
-    if name: sys.stdout.buffer.write(os.fsencode(name + " " + value + "\\n"))`;
-
 const printSettings = (text: string): string =>
   parseConfigText(text)
     .map(({ name, value }) => `${name} ${value}\n`)
@@ -77,7 +73,6 @@ async function compareSettings(server: Server): Promise<void> {
   }
   const [text, paths] = [lines.join('\n'), `${lines.filter(suitsShell).join('\n')}\n`];
   assert.deepEqual(parseConfigText(text), await selectRows(server, settingsQuery));
-  assert.equal(runFilter('python3', pythonReader, text), printSettings(text));
   assert.equal(runFilter('sh', `${configValuesFunction}config_values 'app.[abc]'`, paths), printSettings(paths));
 }
 
