@@ -75,11 +75,16 @@ function parseHeader(header: Buffer): Fields {
   return fields;
 }
 
-/** Returns the fields of the next member. A record of pax is `LENGTH KEY=VALUE` and a line feed. */
+/** Returns the fields of the next member. */
 function parseExtension(type: string, content: Buffer): Fields {
   if (type === 'L' || type === 'K') return new Map([[type === 'L' ? 'path' : 'linkpath', toText(content)]]);
+  return parseRecords(type === 'x' ? content : Buffer.alloc(0));
+}
+
+/** A record of pax is `LENGTH KEY=VALUE` and a line feed. */
+function parseRecords(content: Buffer): Fields {
   const fields: Fields = new Map();
-  for (let rest = content; type === 'x' && rest.length > 0;) {
+  for (let rest = content; rest.length > 0;) {
     const length = Number.parseInt(rest.toString('latin1', 0, 20), 10);
     const [, key, value = ''] = /^\d+ ([^=]+)=(.*)\n$/s.exec(decodeLosslessly(rest.subarray(0, length))) ?? [];
     if (key === undefined) throw incomplete('invalid header');

@@ -57,20 +57,26 @@ function replaceLinks(top: string, parts: readonly Part[]): void {
   }
 }
 
+/** The tar file may have brought a file of this name. */
+function writeTablespaceList(file: string, tablespaces: readonly Part[]): void {
+  const lines = tablespaces.map(
+    ({ link, target }) => `${basename(link)} ${encodeLosslessly(target).toString('base64')}`,
+  );
+  if (lines.length === 0) removeFile(file);
+  else writePrivateFile(file, lines);
+}
+
 /** Moves the parts of the database from `top` into `into`. */
 function assemble(top: string, files: readonly Unpacked[], into: string): readonly Remark[] {
   const tree = buildTree(files);
   const { data, wal, tablespaces, config = data } = findParts(tree);
   replaceLinks(top, wal === undefined ? tablespaces : [...tablespaces, wal]);
-  for (const name of ['postgresql.conf', 'conf.d', 'pg_ident.conf'])
-    if (listNames(tree, config).includes(name) && !listNames(tree, data).includes(name))
-      movePath(join(top, config, name), join(into, name));
-  for (const name of readNames(join(top, data))) movePath(join(top, data, name), join(into, name));
-  const lines = tablespaces.map(
-    ({ link, target }) => `${basename(link)} ${encodeLosslessly(target).toString('base64')}`,
+  const outside = ['postgresql.conf', 'conf.d', 'pg_ident.conf'].filter(
+    (name) => listNames(tree, config).includes(name) && !listNames(tree, data).includes(name),
   );
-  if (lines.length === 0) removeFile(join(into, tablespaceList));
-  else writePrivateFile(join(into, tablespaceList), lines);
+  for (const name of outside) movePath(join(top, config, name), join(into, name));
+  for (const name of readNames(join(top, data))) movePath(join(top, data, name), join(into, name));
+  writeTablespaceList(join(into, tablespaceList), tablespaces);
   return wal?.target ? [{ kind: 'lost WAL volume', name: wal.target }] : [];
 }
 
