@@ -37,7 +37,7 @@ export async function collectDiagnosis(
   try {
     const facts = { ...(await collectFacts(hosts, resource)), drift: undefined };
     const reached = { ...hosts, names: facts.nodes.map(({ node }) => node) };
-    const losses = await predictNodeLosses(reached, facts.cib.view);
+    const losses = await predictNodeLosses(reached, facts.cib.view.resource);
     return {
       diagnosis: { ...diagnoseRegion(facts, file, new Date()), losses },
       checks: judgeStaticChecks(facts),

@@ -1,46 +1,69 @@
-// Predicts what Pacemaker would do if a node were lost now. crm_simulate(8) runs the scheduler on a copy of the CIB,
-// and changes nothing.
-import { findPrimaryNode, type View } from '../lib/pacemaker/cib/region-view.ts';
-import type { Hosts } from '../lib/host/hosts.ts';
+// Predicts what Pacemaker would do if a node were lost now, with the forecast of `cfha status`. It changes nothing.
+import { z } from 'zod';
+import { timeOfDayMs } from '../lib/host/clock.ts';
+import { callNode, type Hosts } from '../lib/host/hosts.ts';
+import { defineNodeCall } from '../lib/host/node-calls/call.ts';
+import { OperationalError } from '../lib/host/processes/exec.ts';
+import { children } from '../lib/pacemaker/cib/element.ts';
+import { buildRegionView, findPrimaryNode } from '../lib/pacemaker/cib/region-view.ts';
+import { parseCib, type Cib } from '../lib/pacemaker/cib/sections.ts';
+import { queryCibArgv } from '../lib/pacemaker/cib/state.ts';
+import { createForecaster, findWorkingPrimary } from '../status/collect/forecast.ts';
+import { createSimulator, type Simulate } from '../status/collect/simulation.ts';
+import { buildCibFacts, type CibFacts } from '../status/facts/cib-facts.ts';
 import type { NodeLossPrediction } from './diagnosis.ts';
-import { listPromotableNodes } from '../lib/pacemaker/standbys.ts';
 
-/**
- * Returns Pacemaker's reaction to the loss of each online node. A node is left out if its simulation fails on every
- * host.
- */
-export async function predictNodeLosses({ names, run }: Hosts, view: View): Promise<readonly NodeLossPrediction[]> {
-  const predict = async (node: string): Promise<readonly NodeLossPrediction[]> => {
-    for (const host of names) {
-      const { code, stdout } = await run(host, {
-        argv: ['crm_simulate', '--live-check', '--run', `--node-fail=${node}`],
-        timeoutMs: 20_000,
-      });
-      if (code === 0) return [{ node, says: describeNodeLossReaction(stdout, view, node) }];
+export const nodeLossesCall = defineNodeCall({
+  name: 'node-losses',
+  request: z.object({ resource: z.string() }),
+  answer: z.array(z.object({ node: z.string(), says: z.string() })),
+  run: async ({ resource }, { exec }) => {
+    const { code, stdout } = await exec({ argv: queryCibArgv, timeoutMs: 15_000 });
+    if (code !== 0) throw new OperationalError('the cluster does not answer');
+    return playNodeLosses(parseCib(stdout), resource, createSimulator(exec));
+  },
+});
+
+/** Returns Pacemaker's reaction to the loss of each online node; none if the simulation fails on every host. */
+export async function predictNodeLosses(hosts: Hosts, resource: string): Promise<readonly NodeLossPrediction[]> {
+  for (const on of hosts.names) {
+    try {
+      return await callNode(hosts, { on, seconds: 60 }, nodeLossesCall, { resource });
+    } catch (error) {
+      if (!(error instanceof OperationalError)) throw error;
     }
-    return [];
+  }
+  return [];
+}
+
+export function playNodeLosses(cib: Cib, resource: string, simulate: Simulate): Promise<NodeLossPrediction[]> {
+  const facts = buildCibFacts(cib, buildRegionView(cib, resource, timeOfDayMs()));
+  const primary = findPrimaryNode(facts.view)?.name;
+  const play = async (node: string): Promise<NodeLossPrediction> => {
+    const after = await simulate(cib, { attributes: {}, events: [`--node-fail=${node}`] });
+    const fencing = `${node} is ${wasFenced(after, node) ? 'fenced' : 'NOT fenced'}`;
+    if (primary !== undefined && primary !== node) return { node, says: `${fencing}; ${primary} stays the primary` };
+    const promoted = (await forecastSuccessors(cib, facts, simulate)) ?? [findWorkingPrimary(after, resource)];
+    return { node, says: `${fencing}; ${describePromotion(promoted.filter((name) => name !== undefined))}` };
   };
-  return (await Promise.all(view.nodes.filter(({ online }) => online).map(({ name }) => predict(name)))).flat();
+  return Promise.all(facts.view.nodes.filter(({ online }) => online).map(({ name }) => play(name)));
 }
 
-function describeNodeLossReaction(output: string, view: View, lost: string): string {
-  const summary = output.split('Transition Summary:')[1] ?? '';
-  const fencing = summary.includes('* Fence ') ? `${lost} is fenced` : `${lost} is NOT fenced`;
-  const primary = findPrimaryNode(view)?.name ?? lost;
-  if (primary !== lost) return `${fencing}; ${primary} stays the primary`;
-  const promotedNode = findPromotedNode(summary, view);
-  if (promotedNode !== undefined) return `${fencing}; ${promotedNode} is promoted`;
-  // With several standbys, the simulation shows no promotion: the agents set a promotion score only after they have
-  // compared the standbys' WAL. crm_simulate runs no agents.
-  return `${fencing}; ${listPromotableNodes(view).length > 2 ? 'the standbys would first have to elect a primary' : 'NO node is promoted'}`;
+/** Only the simulated fencing tells the cluster to expect that a failed node is down. */
+function wasFenced({ status }: Cib, node: string): boolean {
+  const state = children(status, 'node_state').find(({ attributes }) => attributes['uname'] === node);
+  return state?.attributes['expected'] === 'down';
 }
 
-/**
- * Returns the node that the simulation promotes, from a line such as `* Promote    postgresql:1   ( Unpromoted -> Promoted db2 )`.
- */
-function findPromotedNode(summary: string, view: View): string | undefined {
-  const promotion = summary
-    .split('\n')
-    .find((line) => /\* Promote +([^\s:]+)/.exec(line)?.[1] === view.resource && !line.includes('blocked'));
-  return /(\S+) +\)/.exec(promotion ?? '')?.[1];
+/** Returns the primary after each possible election; undefined if the status has no forecast. */
+async function forecastSuccessors(cib: Cib, facts: CibFacts, simulate: Simulate) {
+  const forecast = await createForecaster()(cib, facts, simulate);
+  if (forecast === undefined) return undefined;
+  if ('failure' in forecast) throw new OperationalError(forecast.failure);
+  return [...new Set(forecast.outcomes.filter(({ loss }) => loss === 'node').map(({ primary }) => primary))];
+}
+
+function describePromotion([first, ...others]: readonly string[]): string {
+  if (first === undefined) return 'NO node is promoted';
+  return others.length === 0 ? `${first} is promoted` : 'the standbys would first have to elect a primary';
 }

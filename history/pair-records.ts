@@ -11,11 +11,13 @@ import { parseSiteEvents, siteHistoryFile, type SiteEvent } from '../lib/pair/si
  * The key of `site_login` permits exactly this text. Each line of its output is an event, an item of the record, or
  * neither.
  */
-export const pairRecordsScript = `set -e
+const pairRecordsScript = `set -e
 [ ! -e ${siteHistoryFile} ] || tail -n 1000 ${siteHistoryFile}
 echo
 record=${recordFolder}
 ${printItemsScript}`;
+
+export const pairRecordsCommand = { argv: ['sh', '-s'], input: pairRecordsScript, timeoutMs: 60_000 } as const;
 
 type PairRecords = Readonly<{
   events: readonly SiteEvent[];
@@ -24,8 +26,7 @@ type PairRecords = Readonly<{
 }>;
 
 export async function readPairRecords({ names, run }: Hosts): Promise<PairRecords> {
-  const call = { argv: ['sh', '-s'], input: pairRecordsScript, timeoutMs: 60_000 } as const;
-  const answers = await Promise.all(names.map(async (node) => ({ node, ...(await run(node, call)) })));
+  const answers = await Promise.all(names.map(async (node) => ({ node, ...(await run(node, pairRecordsCommand)) })));
   return {
     events: answers.flatMap(({ stdout }) => parseSiteEvents(stdout)),
     changes: listChanges(answers.flatMap(({ stdout }) => parseItems(stdout))),

@@ -41,19 +41,22 @@ export function formatHostAccess(context: RegionContext, host: HostFacts): strin
   return hasRegionData(context, host) ? mergeHostAccess(context, host).text : context.accessFile.content;
 }
 
-/**
- * Returns the command that fails unless PostgreSQL would start on the node with the new cfha.conf and pg_hba.conf. A
- * goal runs it on all nodes before it writes to any, so a refused file replaces none.
- */
-export function testNewFilesCommand(context: RegionContext, on: string, host: HostFacts): Command & { input: string } {
+/** Returns the test of whether PostgreSQL would start on a node with the new cfha.conf and pg_hba.conf. */
+export function buildNewFilesTest(context: RegionContext, host: HostFacts, mustPass = false) {
   const { spec, layout, serverFiles } = context;
   const keepsOtherFiles = hasRegionData(context, host) && context.removeForeign !== true;
-  const { argv, input } = buildConfigurationTest({
+  return buildConfigurationTest({
     bindir: layout.bindir,
     user: serviceUser,
     instance: keepsOtherFiles ? { data: layout.data, config: `${layout.data}/postgresql.conf` } : undefined,
     startOptions: listAgentParameters(spec)['start_opt'],
     newFiles: { settings: serverFiles.map(({ content }) => content).join(''), access: formatHostAccess(context, host) },
+    mustPass,
   });
+}
+
+/** A goal runs this command on all nodes before it writes to any, so a refused file replaces none. */
+export function testNewFilesCommand(context: RegionContext, on: string, host: HostFacts): Command {
+  const { argv, input } = buildNewFilesTest(context, host, true);
   return { on, summary: 'let PostgreSQL test the new cfha.conf and pg_hba.conf', run: argv, input };
 }

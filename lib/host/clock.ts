@@ -19,3 +19,6 @@ export function timeOfDayMs(): number {
 export function waitAtMost<T>(ms: number, work: Promise<T>): Promise<T | undefined> {
   return Promise.race([work, sleep(ms, undefined, { ref: false })]);
 }
+
+/** Prints a host's time in ns. A plain program has a short round trip, which keeps the error of a comparison small. */
+export const clockArgv = ['date', '+%s%N'] as const;

@@ -21,7 +21,7 @@ export const starterSchema = z
 export type PostgresStarter = z.infer<typeof starterSchema>;
 
 /** A PostgreSQL cluster of Debian's packages. `name`: such as 15/main. `start`: the word in its start.conf. */
-const debianClusterSchema = z.object({ name: z.string(), start: z.string(), data: z.string() }).readonly();
+export const debianClusterSchema = z.object({ name: z.string(), start: z.string(), data: z.string() }).readonly();
 export type DebianCluster = z.infer<typeof debianClusterSchema>;
 
 export const debianConfigRoot = '/etc/postgresql';

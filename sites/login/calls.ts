@@ -1,5 +1,8 @@
 // The calls that one site makes on the other over ssh. A key of `site_login: create` permits these calls and nothing
 // else.
+import { clockArgv } from '../../lib/host/clock.ts';
+import { nodeCallWords } from '../../lib/host/node-calls/protocol.ts';
+import type { Argv } from '../../lib/host/processes/exec.ts';
 import { formatCommandLine } from '../../lib/host/processes/shell.ts';
 import { remoteArgv, remoteProgramArgv } from '../../lib/host/ssh/ssh.ts';
 import { parseBackupDescription } from '../commands/failback-folder.ts';
@@ -55,7 +58,13 @@ function parseBackupCall(words: string): BackupCall | undefined {
   return backup && ['receive-backup', '--about', JSON.stringify(backup)];
 }
 
-/** Whether a command line of ssh asks to run the script on its standard input. */
-export function isScriptCall(line: string): boolean {
-  return callers.some((user) => line === formatCommandLine(remoteArgv(user, { argv: ['sh', '-s'] })));
+/**
+ * Returns the reading command that a command line of ssh asks for: a script on its input, the time, or a node call. The
+ * result only selects one of this site's own commands.
+ */
+export function parseReadingCall(line: string): Argv | undefined {
+  const [, name] = new RegExp(` ${nodeCallWords[1]} ([a-z-]{1,40})$`).exec(line) ?? [];
+  if (name !== undefined) return [...nodeCallWords, name];
+  const plain: readonly Argv[] = [['sh', '-s'], clockArgv];
+  return plain.find((argv) => callers.some((user) => line === formatCommandLine(remoteArgv(user, { argv }))));
 }

@@ -85,9 +85,13 @@ function formatEvent({ facts: { postgres }, loss, primary }: Question): string {
   return `--op-inject=${postgres.id}_monitor_${intervalMs}@${primary.name}=7`;
 }
 
+export function findWorkingPrimary(after: Cib, resource: string): string | undefined {
+  const { nodes } = buildRegionView(after, resource);
+  return nodes.find(({ online, role, failing }) => online && role === 'Promoted' && !failing)?.name;
+}
+
 function readOutcome(after: Cib, { facts, loss, successor }: Question): Outcome {
-  const { nodes } = buildRegionView(after, facts.view.resource);
-  const primary = nodes.find(({ online, role, failing }) => online && role === 'Promoted' && !failing)?.name;
+  const primary = findWorkingPrimary(after, facts.view.resource);
   const state = children(after.status, 'node_state').find((one) => one.attributes['uname'] === primary);
   const strandedAddresses = [...new Set([findVip(facts) ?? [], findMasterIp(facts) ?? []].flat())]
     .filter(({ id }) => state === undefined || !isResourceRunning(state, id))

@@ -5,7 +5,7 @@ import { pipelineArgv } from '../../lib/host/processes/shell.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { findFailoverPhases, parseJournal, type LogLine } from '../measure/phases.ts';
 import { summarizeWrites, countAcknowledgedPerSecond, type WriteHistory } from '../measure/writes.ts';
-import { queryClock } from '../static/facts-collection.ts';
+import { queryClock } from '../static/clock.ts';
 import type { DrillMeasurements } from './result.ts';
 import type { JournalSource } from './system.ts';
 

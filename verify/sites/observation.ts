@@ -8,7 +8,7 @@ import type { PairStatus } from '../../sites/rules/pair-status.ts';
  */
 export type ObservedSite = PairStatus & { readonly boot?: string | undefined };
 
-/** What a site reports about itself. `answers`: the values that site-script.ts prints, by their keys. */
+/** What a site reports about itself. `answers`: the values that site-facts.ts reads, by their keys. */
 export type SiteFacts = {
   readonly status: PairStatus;
   readonly answers: Readonly<Record<string, string | undefined>>;

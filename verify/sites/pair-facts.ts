@@ -1,58 +1,36 @@
 // Reads the facts and the states of both sites over ssh.
-import { runScript, type Hosts } from '../../lib/host/hosts.ts';
+import { callNode, type Hosts } from '../../lib/host/hosts.ts';
 import { querySiteStatus } from '../../sites/status/site-access.ts';
 import { parseStatus } from '../../sites/status/status-json.ts';
-import { decodeBase64, parseScriptOutput, type ScriptOutput } from '../../lib/host/processes/script-output.ts';
+import { buildCallCommand } from '../../lib/host/node-calls/call.ts';
 import type { HostStates } from '../drills/drill.ts';
-import { OperationalError } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Command } from '../../lib/host/processes/exec.ts';
 import type { PairSpec } from '../../sites/config/schema.ts';
 import type { PairHost } from '../../sites/config/site.ts';
-import type { PairStatus } from '../../sites/rules/pair-status.ts';
-import { queryClock } from '../static/facts-collection.ts';
-import { clockScript } from '../static/node-script.ts';
+import { clockArgv } from '../../lib/host/clock.ts';
+import { queryClock } from '../static/clock.ts';
 import type { ObservedSite, PairFacts, SiteAnswer } from './observation.ts';
-import { createSiteScript } from './site-script.ts';
+import { buildSiteRequest, siteFactsCall } from './site-facts.ts';
 
 const bootIdFile = '/proc/sys/kernel/random/boot_id';
 
-const siteScriptKeys = [
-  'cfha',
-  'server',
-  'system',
-  'watch',
-  'cron',
-  'boot',
-  'passfile',
-  'archived',
-  'readable',
-  'bytes',
-] as const;
-
-/** Returns the scripts that `readPairFacts` runs on a site. */
-export function listFactScripts({ spec, site }: PairHost): readonly string[] {
-  return site === undefined ? [] : [clockScript, createSiteScript(spec, site)];
+/** Returns the commands that `readPairFacts` runs on a site. */
+export function listFactCommands({ spec, site }: PairHost): readonly Command[] {
+  return site === undefined ? [] : [{ argv: clockArgv }, buildCallCommand(siteFactsCall, buildSiteRequest(spec, site))];
 }
 
 async function readSiteFacts(hosts: Hosts, host: string, spec: PairSpec): Promise<SiteAnswer> {
   try {
     const clockSeconds = (await queryClock(hosts, host)).clockMs / 1000;
-    const text = createSiteScript(spec, host === spec.first.host ? 'first' : 'second');
-    const answer = parseScriptOutput(await runScript(hosts, host, { text, seconds: 60 }));
-    return { host, answers: selectScriptValues(answer), status: requireSiteStatus(answer), clockSeconds };
+    const request = buildSiteRequest(spec, host === spec.first.host ? 'first' : 'second');
+    const { answers, statusJson } = await callNode(hosts, { on: host, seconds: 60 }, siteFactsCall, request);
+    const status = parseStatus(statusJson);
+    if (status === undefined) return { host, silent: 'cfha sites status --json printed no status on that site' };
+    return { host, answers, status, clockSeconds };
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     return { host, silent: error.message };
   }
-}
-
-function selectScriptValues(answer: ScriptOutput): Readonly<Record<string, string | undefined>> {
-  return Object.fromEntries(siteScriptKeys.map((key) => [key, answer.one(key)?.trim()]));
-}
-
-function requireSiteStatus(answer: ScriptOutput): PairStatus {
-  const status = parseStatus(decodeBase64(answer.one('status')) ?? '');
-  if (status === undefined) throw new OperationalError('cfha sites status --json printed no status on that site');
-  return status;
 }
 
 export async function readPairFacts(hosts: Hosts, spec: PairSpec): Promise<PairFacts> {

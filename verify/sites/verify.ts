@@ -3,7 +3,7 @@ import type { Exec } from '../../lib/host/processes/exec.ts';
 import { askVersionRefusal } from '../../lib/postgres/known-version.ts';
 import { findUnloggedLossOnHost } from '../../lib/postgres/server/unlogged.ts';
 import type { DrillPlan } from '../drills/terminal.ts';
-import { runScript, type Hosts } from '../../lib/host/hosts.ts';
+import { callNode, type Hosts } from '../../lib/host/hosts.ts';
 import { createDrillSchema, dropDrillSchema } from '../client/writer.ts';
 import type { GapAndLossLimits, DrillResult } from '../drills/result.ts';
 import { runDrills } from '../drills/series.ts';
@@ -16,7 +16,8 @@ import { judgePairChecks } from './checks.ts';
 import type { PairDrill, PairBaseline } from './drill-parts.ts';
 import type { PairFacts } from './observation.ts';
 import { readPairFacts } from './pair-facts.ts';
-import { siteInventoryScript } from './site-script.ts';
+import { siteInventoryCall } from './site-facts.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { createPairSystem } from './system.ts';
 
 export type VerifyPairOptions = Pick<PairBaseline, 'fencing' | 'runsOnSite'> & {
@@ -101,11 +102,14 @@ function buildPairBaseline({ spec, fencing, runsOnSite }: VerifyPairOptions): Pa
 
 async function readPairInventory(hosts: Hosts): Promise<readonly string[]> {
   const readSite = async (host: string) => {
-    const { stdout } = await runScript(hosts, host, { text: siteInventoryScript, seconds: 30 });
-    return stdout
-      .split('\n')
-      .filter(Boolean)
-      .map((line) => `${host}: ${line}`);
+    try {
+      return (await callNode(hosts, { on: host, seconds: 60 }, siteInventoryCall, {})).map(
+        (line) => `${host}: ${line}`,
+      );
+    } catch (error) {
+      if (!(error instanceof OperationalError)) throw error;
+      return [`${host}: no answer: ${error.message}`];
+    }
   };
   return (await Promise.all(hosts.names.map(readSite))).flat();
 }

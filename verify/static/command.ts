@@ -78,9 +78,11 @@ async function readStaticFacts(
   const region = readRegionFile(file, err);
   if (region === undefined) return undefined;
   const hosts = connectHosts(region.spec, region.folder, selectConnectionMode(true));
+  const reading = collectFacts(hosts, resource, { err });
+  const comparison = waitAloud(findDrift(region, hosts), `the comparison with ${file}`, { err });
   try {
-    const facts = await collectFacts(hosts, resource, { err });
-    return { ...facts, ...(await waitAloud(findDrift(region, hosts), `the comparison with ${file}`, { err })) };
+    await Promise.allSettled([reading, comparison]); // neither may outlive the connections
+    return { ...(await reading), ...(await comparison) };
   } finally {
     await hosts.close();
   }

@@ -25,9 +25,9 @@ export const partnerCallDeclarations: readonly Command[] = [
     options: { call: { type: 'string', default: '' } },
     run: async ({ call }, { output }) => {
       const { answerCommand } = await import('../../../sites/login/answer.ts');
-      const { listFactScripts } = await import('../../../verify/sites/pair-facts.ts');
-      const { pairRecordsScript } = await import('../../../history/pair-records.ts');
-      return answerCommand(call, (pair) => [...listFactScripts(pair), pairRecordsScript], output);
+      const { listFactCommands } = await import('../../../verify/sites/pair-facts.ts');
+      const { pairRecordsCommand } = await import('../../../history/pair-records.ts');
+      return answerCommand(call, (pair) => [...listFactCommands(pair), pairRecordsCommand], output);
     },
   }),
   declareCommand({

@@ -1,8 +1,18 @@
 // Lists directories, creates temporary ones, and removes directories with their content.
-import { lstatSync, mkdtempSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
+import {
+  lstatSync,
+  mkdtempSync,
+  readdirSync,
+  rmdirSync,
+  rmSync,
+  symlinkSync,
+  unlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { getErrorCode } from '../system-error.ts';
 import { setOwnerAndMode, deleteFile, syncDirectory, type FileOwner } from './disk.ts';
+import { encodeLosslessly } from './lossless-text.ts';
 import type { User } from '../identity.ts';
 import { asPathOwner, asServiceUser } from './as-owner.ts';
 
@@ -26,6 +36,24 @@ export function createTemporaryDirectory(prefix: string, as: FileOwner & { reado
 /** Removes a temporary directory that only this process has written to. */
 export function removeOwnDirectory(directory: string): void {
   rmSync(directory, { recursive: true });
+}
+
+/** Calls `work` with a private temporary directory, and removes that afterwards. TMPDIR may be root's own. */
+export async function withScratchDirectory<T>(prefix: string, work: (directory: string) => Promise<T>): Promise<T> {
+  const directory = mkdtempSync(join('/tmp', prefix));
+  try {
+    return await work(directory);
+  } finally {
+    removeOwnDirectory(directory);
+  }
+}
+
+/** Puts a file or a link at a path in a scratch directory, in place of a former one. Flushes nothing. */
+export function placeScratchEntry(path: string, entry: Readonly<{ text: string } | { target: string }>): void {
+  const raw = encodeLosslessly(path);
+  if (lstatSync(raw, { throwIfNoEntry: false }) !== undefined) unlinkSync(raw);
+  if ('text' in entry) writeFileSync(raw, encodeLosslessly(entry.text), { flag: 'wx', mode: 0o600 });
+  else symlinkSync(encodeLosslessly(entry.target), raw);
 }
 
 /** Calls `work` as the user who may create, rename or remove a path: root or the service user. */

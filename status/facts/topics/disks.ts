@@ -37,6 +37,8 @@ const limits = {
   inodes: { full: 32, low: Infinity },
 };
 
+export const calculateLowMark = (total: number): number => total / 10;
+
 /** After an error, newer versions of ext4 keep `rw`, and add one of the other options. */
 const readOnlyOptions = ['ro', 'emergency_ro', 'abort', 'shutdown'];
 
@@ -44,7 +46,7 @@ function judgeAmount(room: DirectoryRoom, of: Shortage['of']): readonly Omit<Sho
   const { total, free } = room[of];
   const { full, low } = limits[of === 'inodes' ? of : room.holdsData ? 'data' : 'system'];
   // A file system without a fixed number of inodes reports a total of 0.
-  if (free >= Math.min(total / 10, low)) return [];
+  if (free >= Math.min(calculateLowMark(total), low)) return [];
   return [{ state: free < full ? 'full' : 'low', of, freePercent: Math.floor((100 * free) / total) }];
 }
 

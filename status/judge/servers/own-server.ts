@@ -74,13 +74,13 @@ function findUnusedSlots({ local }: OwnServerFacts): readonly Problem[] {
   return [{ code: 'SLOTS_UNUSED', answer: 'unsure', says, todo }];
 }
 
-const certificateWarningMs = 30 * 86_400_000;
+export const certificateWarningDays = 30;
 
 export function findCertificateExpiry(
   { certificateExpiry: expiry, now }: Pick<OwnServerFacts, 'certificateExpiry' | 'now'>,
   node = 'this node',
 ): readonly Problem[] {
-  if (expiry == null || expiry.getTime() - now.getTime() > certificateWarningMs) return [];
+  if (expiry == null || expiry.getTime() - now.getTime() > certificateWarningDays * 86_400_000) return [];
   const date = expiry.toISOString().slice(0, 10);
   const says = `the TLS certificate of ${node}'s server, with its CA, is valid until ${date}; after that, standbys and clients cannot verify it`;
   return [{ code: 'CERTIFICATE_EXPIRES', answer: 'unsure', says, todo: regionRemedies.renewCertificate }];

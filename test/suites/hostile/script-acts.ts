@@ -26,7 +26,6 @@ const write = (path: string, input: string): Call => ({
   input,
 });
 const edit = ({ run, input }: { run: Argv; input: string }): Call => ({ argv: run, input });
-const script = (input: string): Call => ({ argv: ['sh', '-s'], input });
 
 /** Returns the facts of a recorded region whose server is this one. */
 async function readLocalCib() {
@@ -72,13 +71,15 @@ const acts: Readonly<Record<string, () => readonly Call[] | Promise<readonly Cal
     return [buildCallCommand(lookCall, buildLookRequest(spec, layout))];
   },
   report: async () => {
-    const { createNodeScript } = await import('../../../verify/static/node-script.ts');
+    const { buildCallCommand } = await import('../../../lib/host/node-calls/call.ts');
+    const { buildNodeRequest } = await import('../../../verify/static/node-request.ts');
+    const { nodeFactsCall } = await import('../../../verify/static/readers/node.ts');
     const { collectNodeFiles } = await import('../../../report/node-files.ts');
     const cib = await readLocalCib();
     const { files, secrets } = await collectNodeFiles(localExec, cib, {});
     process.stdout.write([...secrets, ...files.map(({ text }) => text.slice(0, 65_536))].join('\n'));
     if (files.some(({ name }) => name === 'missing.txt')) process.exitCode = 1;
-    return [script(createNodeScript(cib))];
+    return [buildCallCommand(nodeFactsCall, { ...buildNodeRequest(cib, 'n1'), powerQueries: [] })];
   },
 };
 

@@ -13,6 +13,7 @@ import { inEachRelease, type Release } from '../../harness/platforms/in-release.
 import { between, pick, seeded, type Random } from '../../harness/random.ts';
 import { say, type Case } from '../../harness/suite/case.ts';
 import { recordedCib } from './cluster-stack.ts';
+import { playNodeLosses } from '../../../diagnose/node-loss.ts';
 
 const recorded = recordedCib.replace(
   '</resources>',
@@ -137,7 +138,22 @@ async function judgeKnownShapes(release: Release): Promise<void> {
   for (const xml of sound) assert.match(String(await askStatus(release, xml)), /^yes/, `shape ${sound.indexOf(xml)}`);
 }
 
+async function predictLosses(release: Release): Promise<void> {
+  const predict = async (xml: string) =>
+    (await playNodeLosses(parseCib(xml), 'postgresql', createSimulator(execIn(release)))).map(({ says }) => says);
+  assert.deepEqual(await predict(recorded), ['db1 is fenced; db2 is promoted', 'db2 is fenced; db1 stays the primary']);
+  const ban = '<rsc_location id="l" rsc="postgresql-clone" role="Master" node="db2" score="-INFINITY"/>';
+  const unsafe = recorded
+    .replace(/(name="stonith-enabled" value=")true/, '$1false')
+    .replace('</constraints>', `${ban}$&`);
+  assert.deepEqual(await predict(unsafe), [
+    'db1 is NOT fenced; NO node is promoted',
+    'db2 is NOT fenced; db1 stays the primary',
+  ]);
+}
+
 export const listSchedulerCases = (seed: number): readonly Case<unknown>[] => [
+  ...inEachRelease('cfha diagnose tells what follows the loss of each node', 'full', predictLosses),
   ...inEachRelease(
     'the scheduler: no yes for a changed CIB that ends without a primary at the address',
     'release',

@@ -9,7 +9,8 @@ import { createRegionSystem } from '../../../verify/region/system.ts';
 import type { PairBaseline } from '../../../verify/sites/drill-parts.ts';
 import { createPairSystem } from '../../../verify/sites/system.ts';
 import { collectFacts } from '../../../verify/static/facts-collection.ts';
-import { facts, recorded } from './pretend-nodes.ts';
+import { called } from '../bootstrap/pretend-calls.ts';
+import { aNode, facts, recorded } from './pretend-nodes.ts';
 
 const cibWithPassword = recorded.replace(/name="password_script" value="[^"]*"/, 'name="password" value="canary 7"');
 const agentError = "Failed: ipmitool -U cfha -P 'canary 7'";
@@ -22,7 +23,14 @@ const createHosts = (code: number, stdout: string): Hosts => ({
 });
 
 test('the facts of a node contain no secret of a fence device', async () => {
-  const { nodes } = await collectFacts(createHosts(0, `clock 1\nfence db2 ${agentError}\nend\n`), 'postgresql');
+  const answer = { ...aNode('db1'), fencing: [{ to: 'db2', ok: false, says: agentError }], statusJson: '' };
+  const outputs = new Map([
+    ['date', '1'],
+    ['verify-node', JSON.stringify({ answer })],
+  ]);
+  const run: Hosts['run'] = (_, { argv }) =>
+    Promise.resolve({ code: 0, stdout: outputs.get(called(argv).program) ?? cibWithPassword, stderr: '' });
+  const { nodes } = await collectFacts({ names: ['db1'], run }, 'postgresql');
   expect(nodes[0]?.fencing).toEqual([{ to: 'db2', ok: false, says: maskedError }]);
 });
 

@@ -2,7 +2,6 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { describe, expect, it, test } from '@jest/globals';
 import { buildRepairScript } from '../../../verify/drills/repairs.ts';
-import { parseScriptOutput } from '../../../lib/host/processes/script-output.ts';
 import { pairSchema } from '../../../sites/config/schema.ts';
 import type { PairStatus } from '../../../sites/rules/pair-status.ts';
 import { selectDrills } from '../../../verify/drills/series.ts';
@@ -17,9 +16,11 @@ import {
   type PairFacts,
   type SiteFacts,
 } from '../../../verify/sites/observation.ts';
-import { siteInventoryScript, createSiteScript } from '../../../verify/sites/site-script.ts';
 import { formatHtmlReport } from '../../../verify/report/html.ts';
 import { judgeVerification } from '../../../verify/report/text.ts';
+import { callWith } from '../../../lib/host/node-calls/call.ts';
+import { localExec } from '../../../lib/host/processes/local.ts';
+import { buildSiteRequest, siteFactsCall } from '../../../verify/sites/site-facts.ts';
 
 const spec = pairSchema.parse({
   first: { host: 'db1', address: '10.77.0.11' },
@@ -181,20 +182,16 @@ describe('the scripts', () => {
     buildRepairScript(drill.undo(situation)),
   ]);
 
-  test.each([...texts, siteInventoryScript])('have valid shell syntax: %s', (text) => {
+  test.each(texts)('have valid shell syntax: %s', (text) => {
     expect(spawnSync('sh', ['-n'], { input: text, encoding: 'utf8' })).toMatchObject({ status: 0, stderr: '' });
   });
-
-  it('print all facts on a host without PostgreSQL', () => {
-    const { status, stdout, stderr } = spawnSync('sh', ['-s'], {
-      input: createSiteScript(spec, 'first'),
-      encoding: 'utf8',
-    });
-    const answer = parseScriptOutput({ code: status ?? undefined, stdout, stderr });
-    expect(answer.one('passfile')?.trim()).toBe('');
-    expect(answer.one('status')?.trim()).toBe('');
-  });
 });
+
+it('a site without PostgreSQL reports its facts', async () => {
+  const found = await callWith(localExec, siteFactsCall, { ...buildSiteRequest(spec, 'first'), user: 'nobody' });
+  expect(Object.keys(found.answers).toSorted()).toEqual(Object.keys(answers).toSorted());
+  expect(found).toMatchObject({ answers: { passfile: '', system: '', archived: '' }, statusJson: '' });
+}, 30_000);
 
 describe('the drills of a pair', () => {
   it('are selected by name; an unknown name is returned', () => {

@@ -4,8 +4,7 @@ import { join } from 'node:path';
 import { buildRegionState } from '../../../status/report/region-state.ts';
 import type { RegionBaseline } from '../../../verify/region/drill.ts';
 import { buildRegionBaseline } from '../../../verify/region/situation.ts';
-import type { VerifyFacts, NodeFacts, ServerFacts } from '../../../verify/static/facts.ts';
-import type { PlatformFacts } from '../../../verify/static/platform-facts.ts';
+import type { VerifyFacts, NodeFacts, PlatformFacts, ServerFacts } from '../../../verify/static/facts.ts';
 import { parseCibFacts } from '../../../status/facts/cib-facts.ts';
 
 export const recorded = readFileSync(join(import.meta.dirname, '../../recordings/cibadmin/2.1.5/region.xml'), 'utf8');

@@ -2,20 +2,10 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { expect, test } from '@jest/globals';
-import { serveUnitName } from '../../../serve/systemd-unit.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
 import type { Result } from '../../../lib/host/processes/exec.ts';
 import { listStateDifferences } from '../../../verify/drills/state-differences.ts';
-import {
-  calculateNodeScriptSeconds,
-  createNodeScript,
-  createWalRestoreTestScript,
-} from '../../../verify/static/node-script.ts';
-import { parseNodeFacts, parseConnectionTest, parseClock } from '../../../verify/static/node-facts.ts';
 import { recordUndoScripts, runRecordedUndo } from '../../../verify/drills/undo.ts';
-import { facts } from './pretend-nodes.ts';
-
-const { cib } = facts();
 
 /** Hosts that check the syntax of each script and do not run it. */
 function syntaxCheckers(): { hosts: Hosts; scripts: string[] } {
@@ -27,30 +17,6 @@ function syntaxCheckers(): { hosts: Hosts; scripts: string[] } {
   };
   return { hosts: { names: ['db1', 'db2'], run }, scripts };
 }
-
-test.each([
-  ['that collects a node’s facts', createNodeScript(cib)],
-  [
-    'that restores a WAL segment',
-    createWalRestoreTestScript(cib, 'test ! -e x && cp \'/a b/%f\' "%p"', '000000010000000000000003'),
-  ],
-])('the script %s has valid shell syntax', (_, text) => {
-  expect(spawnSync('sh', ['-n'], { input: text, encoding: 'utf8' })).toMatchObject({ status: 0, stderr: '' });
-});
-
-test('the node’s script has time left if every query of a fence device hangs', () => {
-  const script = createNodeScript(cib);
-  const [queries, each] = [
-    script.match(/^report_power /gm)?.length ?? 0,
-    Number(/timeout (\d+) fence_/.exec(script)?.[1]),
-  ];
-  expect(queries).toBe(2);
-  expect(calculateNodeScriptSeconds(cib)).toBeGreaterThan(queries * each);
-});
-
-test('the node’s facts include the user of the unit that cfha serve installs', () => {
-  expect(createNodeScript(cib)).toContain(`--value ${serveUnitName})`);
-});
 
 test('each node has one undo script before the first failure', async () => {
   const { hosts, scripts } = syntaxCheckers();
@@ -98,50 +64,6 @@ test.each([
   const problem = await recordUndoScripts({ names: ['db1'], run }, [{ on: 'db1', script: 'true', problem: 'left' }]);
   rmSync(folder, { recursive: true });
   expect(problem).toContain(cause);
-});
-
-test('the output of a node is parsed, with the reason of a refused login', () => {
-  const stdout = `agent abc
-version pacemaker 2.1.5
-cmap runtime.config.totem.token 3000
-link 2 connected
-unit pacemaker.service active active enabled enabled
-synchronised no
-container systemd-nspawn
-lock yes
-address eth0 10.77.0.11/24
-mac eth0 02:77:00:00:00:0b
-name db2 10.77.0.12
-disk WAL 10 100
-port db2 yes
-login db2 FATAL: password authentication failed
-fence db2 yes
-certificate 12 /var/lib/pcsd/pcsd.crt
-end
-`;
-  const node = parseNodeFacts(
-    'db1',
-    { code: 0, stdout, stderr: '' },
-    parseClock({ code: 0, stdout: 'clock 61010000000\nend\n', stderr: '' }, 1000, 1020),
-  );
-  expect(node).toMatchObject({
-    clockMs: 60_000,
-    clockErrorMs: 10,
-    synchronised: false,
-    container: 'systemd-nspawn',
-    lock: true,
-    server: undefined,
-    links: [{ to: '2', ok: true }],
-    units: { 'pacemaker.service': { active: true, enabled: true } },
-    macs: { eth0: '02:77:00:00:00:0b' },
-    logins: [{ to: 'db2', ok: false, says: 'FATAL: password authentication failed' }],
-    certificates: [{ days: 12, file: '/var/lib/pcsd/pcsd.crt' }],
-    disks: [{ what: 'WAL', freeBytes: 10, bytes: 100 }],
-  });
-  expect(() =>
-    parseNodeFacts('db1', { code: 0, stdout: 'agent abc\n', stderr: '' }, { clockMs: 0, clockErrorMs: 0 }),
-  ).toThrow('is incomplete');
-  expect(parseConnectionTest('db2 yes')).toEqual({ to: 'db2', ok: true, says: 'yes' });
 });
 
 test('the changes of a drill are the lines that only one state has', () => {

@@ -2,7 +2,7 @@
 // connect as a superuser.
 import { getOwn } from '../../../lib/own-property.ts';
 import { parameters } from '../../../meta/parameters.ts';
-import type { RegionCheck, WeakPasswords } from '../facts.ts';
+import type { RegionCheck, ServerFacts } from '../facts.ts';
 import { passCheck, createUnknownVerdict, failIfProblems } from '../../../status/judge/configuration/check.ts';
 import { listNodesWithServer } from './each-server.ts';
 
@@ -13,7 +13,7 @@ const authMethodRisks: Readonly<Record<string, string>> = {
 };
 
 /** Returns the roles and the lines of pg_hba.conf that are weaker than SCRAM, each with its risk. */
-function describeWeakPasswords({ roles, lines }: WeakPasswords): readonly string[] {
+function describeWeakPasswords({ roles, lines }: ServerFacts['passwords']): readonly string[] {
   return [
     ...(roles.length === 0 ? [] : [`roles with an md5 hash, which cannot log in with SCRAM: ${roles.join(', ')}`]),
     ...lines.map(({ line, method }) => `${line} ${getOwn(authMethodRisks, method) ?? `has the method ${method}`}`),

@@ -13,7 +13,7 @@ import {
   createInapplicableVerdict,
 } from '../../../status/judge/configuration/check.ts';
 import type { RegionCheck } from '../facts.ts';
-import type { CollationDifference } from '../platform-facts.ts';
+import type { CollationDifference } from '../readers/server.ts';
 import { listValuesByNode } from './nodes.ts';
 import { listNodesWithServer } from './each-server.ts';
 

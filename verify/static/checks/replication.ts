@@ -1,4 +1,6 @@
 // Checks of replication, the WAL archive, certificates and disks. These checks need facts from the running nodes.
+import { certificateWarningDays } from '../../../status/judge/servers/own-server.ts';
+import { calculateLowMark } from '../../../status/facts/topics/disks.ts';
 import { lagLimits } from '../../../lib/postgres/lag-limits.ts';
 import { formatSize } from '../../../lib/units/size.ts';
 import { isArchiveConfigured } from '../archive-settings.ts';
@@ -135,12 +137,12 @@ export const replicationChecks: readonly RegionCheck[] = [
     code: 'CERTIFICATES',
     severity: 'warning',
     asks: 'nodes',
-    says: 'no certificate of PostgreSQL or pcsd expires within 30 days',
+    says: `no certificate of PostgreSQL or pcsd expires within ${certificateWarningDays} days`,
     source: 'fault 52 in docs/internals/faults.md; the bug report patroni#2272',
     judge: ({ nodes }) => {
       const all = nodes.flatMap(({ node, certificates }) => certificates.map((one) => ({ node, ...one })));
       const ending = all.flatMap(({ node, file, days }) =>
-        days < 30 ? `${node}: ${file} expires in ${days} days` : [],
+        days < certificateWarningDays ? `${node}: ${file} expires in ${days} days` : [],
       );
       // Only the status follows the chain to the CA.
       const bad = [...ending, ...describeStatusFindings(nodes, 'CERTIFICATE_EXPIRES')];
@@ -159,7 +161,7 @@ export const replicationChecks: readonly RegionCheck[] = [
       const all = nodes.flatMap(({ node, disks, server }) => {
         const maxWalBytes = Number(server?.settings['max_wal_size'] ?? 0) * 1024 * 1024;
         return disks.map(({ what, freeBytes, bytes }) => ({
-          isShort: freeBytes < bytes / 10 || freeBytes < maxWalBytes,
+          isShort: freeBytes < calculateLowMark(bytes) || freeBytes < maxWalBytes,
           says: `${node}: the ${what} disk has ${formatSize(freeBytes)} free`,
         }));
       });

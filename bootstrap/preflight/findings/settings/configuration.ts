@@ -1,7 +1,7 @@
 // The finding that PostgreSQL would not start with the cfha.conf and the pg_hba.conf that bootstrap is about to write.
 import type { Hosts } from '../../../../lib/host/hosts.ts';
 import { formatRule, parseAccessFile } from '../../../../region/access/access-file.ts';
-import { formatHostAccess, listAccessSizeProblems, testNewFilesCommand } from '../../../files/host-access.ts';
+import { buildNewFilesTest, formatHostAccess, listAccessSizeProblems } from '../../../files/host-access.ts';
 import type { RegionContext } from '../../../context.ts';
 import { parseConfigurationVerdict } from '../../../files/configuration-test.ts';
 import type { Facts, HostFacts } from '../../../look/facts.ts';
@@ -24,8 +24,7 @@ export async function addConfigurationFindings(
   const tests = Object.entries(facts.hosts).map(async ([host, found]): Promise<Message[]> => {
     const [tooLarge] = listAccessSizeProblems(context, found);
     if (tooLarge !== undefined) return [{ code: 'CONFIGURATION_UNTESTED', host, because: tooLarge }];
-    const { run: argv, input } = testNewFilesCommand(context, host, found);
-    const { state, because } = parseConfigurationVerdict(await hosts.run(host, { argv, input }));
+    const { state, because } = parseConfigurationVerdict(await hosts.run(host, buildNewFilesTest(context, found)));
     if (state === 'accepted') return [];
     const code = state === 'refused' ? 'CONFIGURATION_REFUSED' : 'CONFIGURATION_UNTESTED';
     return [{ code, host, because: nameRules(because, context, found) }];

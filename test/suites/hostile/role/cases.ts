@@ -17,8 +17,7 @@ import { formatCertificateSql } from '../../../../status/collect/server/certific
 import { primaryTimelineSql } from '../../../../status/judge/cluster/timeline-records.ts';
 import { shutdownBlockersSql } from '../../../../roles/switchover/shutdown-blockers.ts';
 import { buildRetentionSql } from '../../../../sites/wal-retention/policy.ts';
-import { serverFactsQuery } from '../../../../verify/static/node-script.ts';
-import { collationQuery } from '../../../../verify/static/scripts/platform-script.ts';
+import { collationQueries, serverFactsQuery } from '../../../../verify/static/readers/server-queries.ts';
 import { serverWalStateSql } from '../../../../wal/required-wal.ts';
 import { postgresPrograms } from '../../../harness/agent/programs.ts';
 import { aSpec } from '../../../unit/bootstrap/pretend-hosts.ts';
@@ -81,7 +80,7 @@ function scripts({ folder }: HostileDatabase): void {
     'cfha bootstrap': formatServerFactsSql(aSpec()),
     'roles of a region': formatRolesAndDatabasesSql(aSpec(), verifiers),
     'cfha verify': serverFactsQuery,
-    collations: collationQuery,
+    collations: collationQueries.join(';\n'),
   };
   for (const [name, input] of Object.entries(texts)) {
     const psql = [

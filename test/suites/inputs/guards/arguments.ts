@@ -3,17 +3,12 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { moveSecretsToInput } from '../../../../bootstrap/apply/secret-parameters.ts';
 import { buildSettingTest, settingTestCall } from '../../../../bootstrap/look/setting-test.ts';
-import { buildCallCommand } from '../../../../lib/host/node-calls/call.ts';
-import { resolveOwnCall } from '../../../../lib/host/node-calls/own-program.ts';
-import { ownerShellFunctions } from '../../../../lib/host/files/owner-script.ts';
-import type { Exec } from '../../../../lib/host/processes/exec.ts';
+import type { Argv, Exec } from '../../../../lib/host/processes/exec.ts';
 import { localExec } from '../../../../lib/host/processes/local.ts';
-import { buildEnvArgv, formatAssignments, formatCommandLine, quoted } from '../../../../lib/host/processes/shell.ts';
+import { formatCommandLine } from '../../../../lib/host/processes/shell.ts';
 import { parseCibConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
 import type { CibFacts } from '../../../../status/facts/cib-facts.ts';
 import { collectNodeFiles } from '../../../../report/node-files.ts';
-import { createLoginVariables, loginShellFunction } from '../../../../verify/static/login-test.ts';
-import { createNodeScript, createWalRestoreTestScript } from '../../../../verify/static/node-script.ts';
 import { expectEqual } from '../../../harness/bootstrap/goals.ts';
 import { asSuperuser, contextOf, create, must, type Server } from '../../../harness/bootstrap/server.ts';
 import { inRelease } from '../../../harness/platforms/in-release.ts';
@@ -21,6 +16,11 @@ import type { Case } from '../../../harness/suite/case.ts';
 import { installPackages } from '../../../harness/suite/debian-packages.ts';
 import { expect } from '../../../harness/waiting.ts';
 import { facts } from '../../../unit/verify/pretend-nodes.ts';
+import { callWith, type NodeCall } from '../../../../lib/host/node-calls/call.ts';
+import { buildNodeRequest } from '../../../../verify/static/node-request.ts';
+import { nodeFactsCall } from '../../../../verify/static/readers/node.ts';
+import { restoreTestCall } from '../../../../verify/static/readers/restore-test.ts';
+import { instanceCall } from '../../../../verify/static/readers/instance.ts';
 
 /** Keeps a program from this machine's network, from the sockets of its services, and from root's files. */
 const isolation = [
@@ -33,17 +33,14 @@ const isolation = [
   'isolate',
 ] as const;
 
-/** Returns the output of a script. Throws if a program has had `canary` in an argument. */
-async function traceScript({ root }: Server, text: string): Promise<string> {
+/** `work` gets the words that trace a command. Throws if a program has had `canary` in an argument. */
+async function trace<T>({ root }: Server, work: (prefix: Argv) => Promise<T>): Promise<T> {
   installPackages({ strace: '/usr/bin/strace' });
   const file = join(root, 'trace');
-  const output = await must(
-    [...isolation, 'strace', '-fqq', '--seccomp-bpf', '-eexecve', '-s99999', `-o${file}`, 'sh', '-s'],
-    text,
-  );
+  const output = await work([...isolation, 'strace', '-fqq', '--seccomp-bpf', '-eexecve', '-s99999', `-o${file}`]);
   const calls = readFileSync(file, 'utf8').split('\n');
   expect(
-    calls.some((call) => call.includes('runuser')),
+    calls.some((call) => /runuser|timeout/.test(call)),
     'strace has recorded the programs',
   );
   expectEqual(
@@ -52,6 +49,15 @@ async function traceScript({ root }: Server, text: string): Promise<string> {
     'calls with a secret',
   );
   return output;
+}
+
+const traceScript = (server: Server, text: string): Promise<string> =>
+  trace(server, (prefix) => must([...prefix, 'sh', '-s'], text));
+
+function traceCall<Request, Answer>(server: Server, call: NodeCall<Request, Answer>, request: Request, as = {}) {
+  return trace(server, (prefix) =>
+    callWith((command) => localExec({ ...command, argv: [...prefix, ...command.argv] }), call, request, as),
+  );
 }
 
 function buildCibWithSecrets({ root, bindir }: Server): CibFacts {
@@ -69,20 +75,17 @@ async function testLogin(server: Server): Promise<void> {
   const { layout } = await create(server);
   writeFileSync(join(layout.data, 'pg_hba.conf'), 'local all postgres peer\nlocal replication copier scram-sha-256\n');
   await asSuperuser(server, "CREATE ROLE copier LOGIN REPLICATION PASSWORD ' my canary '; SELECT pg_reload_conf()");
-  const logIn = (options: string): Promise<string> => {
-    const login = createLoginVariables(`user=copier port=${server.port} ${options}`);
-    const variables = formatAssignments({ ...login, user: 'postgres', bindir: server.bindir });
-    return traceScript(
-      server,
-      `${variables}${ownerShellFunctions}${loginShellFunction}try_login ${server.root}; echo "code $?"`,
-    );
+  const { instance } = buildNodeRequest(buildCibWithSecrets(server), 'db1');
+  const logIn = async (options: string): Promise<string> => {
+    const request = { ...instance, peers: [server.root], conninfo: `user=copier port=${server.port} ${options}` };
+    return (await traceCall(server, instanceCall, request, { user: 'postgres' })).logins[0]?.says ?? '';
   };
   const passfile = join(server.root, 'passfile');
   await must(['install', '-o', 'postgres', '-m', '600', '/dev/null', passfile]);
   writeFileSync(passfile, '*:*:*:copier: my canary \n');
   for (const [options, wanted] of [
-    ["password=' my canary ' sslpassword=canary", 'code 0'],
-    [`passfile=${passfile}`, 'code 0'],
+    ["password=' my canary ' sslpassword=canary", 'yes'],
+    [`passfile=${passfile}`, 'yes'],
     ['password=canary', 'password authentication failed'],
   ] as const) {
     const output = await logIn(options);
@@ -105,13 +108,16 @@ async function listReportCommands(cib: CibFacts): Promise<string> {
 
 async function testScripts(server: Server): Promise<void> {
   const cib = buildCibWithSecrets(server);
-  await traceScript(server, createNodeScript(cib));
+  await traceCall(server, nodeFactsCall, buildNodeRequest(cib, 'db1'));
   await traceScript(server, await listReportCommands(cib));
-  const restored = await traceScript(server, createWalRestoreTestScript(cib, 'TOKEN=canary printenv TOKEN >%p', 'WAL'));
-  expectEqual(restored, 'restored WAL yes\nend\n', 'the test of restore_command');
-  const test = buildSettingTest(contextOf(server, { settings: { 'app.jwt_secret': 'canary' } }));
-  const call = resolveOwnCall(buildCallCommand(settingTestCall, test));
-  await traceScript(server, `printf %s ${quoted(call.input)} | ${formatCommandLine(buildEnvArgv(call))}`);
+  const restore = { user: 'postgres', command: 'TOKEN=canary printenv TOKEN >%p', wal: 'WAL' };
+  const restored = await traceCall(server, restoreTestCall, restore, { user: 'postgres' });
+  expectEqual(restored.says, 'yes', 'the test of restore_command');
+  await traceCall(
+    server,
+    settingTestCall,
+    buildSettingTest(contextOf(server, { settings: { 'app.jwt_secret': 'canary' } })),
+  );
 }
 
 const testPcs = (): Promise<void> =>

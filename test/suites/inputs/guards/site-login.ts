@@ -75,6 +75,8 @@ async function expectRefusals(sites: Sites): Promise<void> {
     await callFirstSite(sites, ['id']),
     await callFirstSite(sites, [], 'id'),
     await callFirstSite(sites, remoteArgv(user, { argv: ['sh', '-s'] }), 'id'),
+    await callFirstSite(sites, ['cfha', 'node-call', 'file-system'], '{"request":{"path":"/"}}'),
+    await callFirstSite(sites, ['cfha', 'node-call', 'verify-site'], '{"request":{}}'),
     await callFirstSite(sites, [...siteCallArgv(user, ['hand-over']), '--config', '/other']),
     await sites.db1.run(['cfha', 'sites', 'verify', '--yes']),
   ])

@@ -28,6 +28,7 @@ import { buildConfigurationTest, parseConfigurationVerdict } from '../../../../b
 import { localExec, type CommandWithInputFile } from '../../../../lib/host/processes/local.ts';
 import { addConfigurationFindings } from '../../../../bootstrap/preflight/findings/settings/configuration.ts';
 import { getHostFacts } from '../../../../bootstrap/look/facts.ts';
+import type { Argv } from '../../../../lib/host/processes/exec.ts';
 
 const anyone = { database: 'all', role: 'all', address: '10.9.0.0/16' };
 
@@ -165,17 +166,22 @@ async function testPresentFiles(server: Server): Promise<void> {
 
 async function admitIncompleteTest({ root, bindir }: Server): Promise<void> {
   const config = `${root}/unlisted/postgresql.conf`;
-  const test = async (settings: string, env = {}): Promise<string> => {
+  const test = async (settings: string, prefix?: Argv): Promise<string> => {
     const newFiles = { settings, access: 'local all all peer\n' };
     const command = buildConfigurationTest({ bindir, user: 'postgres', instance: { data: '', config }, newFiles });
-    return Object.values(parseConfigurationVerdict(await localExec({ ...command, env }))).join(': ');
+    return Object.values(
+      parseConfigurationVerdict(
+        await localExec({ ...command, argv: prefix ? [...prefix, ...command.argv] : command.argv }),
+      ),
+    ).join(': ');
   };
   mkdirSync(`${root}/unlisted`, { mode: 0o711 });
   writeFileSync(config, '');
   writeFileSync(`${root}/unlisted/bad.conf`, 'nonsense');
   assert.equal(await test("include_if_exists 'absent.conf'"), 'accepted: ');
   assert.match(await test("include_if_exists 'bad.conf'"), /^untested: .*bad\.conf/);
-  assert.match(await test('ssl = on', { OPENSSL_CONF: `${root}/unlisted/bad.conf` }), /^untested: openssl/);
+  const breakOpenssl = 'mount --bind /usr/bin/false /usr/bin/openssl; exec "$@"';
+  assert.match(await test('ssl = on', ['unshare', '--mount', 'sh', '-ec', breakOpenssl, 'sh']), /^untested: openssl/);
   assert.match(await test("ssl = on\nssl_ciphers = 'none'"), /^refused: .*cipher/);
 }
 

@@ -1,18 +1,17 @@
 // The real fence agents, called as the preflight, verify and the watcher call them. The vCenter is simulated.
 import assert from 'node:assert/strict';
-import { parseScriptOutput, type ScriptOutput } from '../../../../lib/host/processes/script-output.ts';
 import { buildFenceProbe, probeFenceDevices } from '../../../../bootstrap/look/fencing/device-probe.ts';
 import {
   listDeviceAnswerFindings,
   listFenceDeviceFindings,
 } from '../../../../bootstrap/preflight/findings/fencing/devices.ts';
 import type { Exec } from '../../../../lib/host/processes/exec.ts';
+import { listPowerQueries } from '../../../../lib/pacemaker/fencing/device.ts';
 import { parseFenceMetadata } from '../../../../lib/pacemaker/fencing/metadata.ts';
 import type { PlacedDevice } from '../../../../lib/pacemaker/fencing/setup.ts';
 import { slowAgents } from '../../../../lib/pacemaker/fencing/timeout.ts';
 import { queryPower } from '../../../../roles/confirm-off/power-query.ts';
 import { endSuspensionArgv } from '../../../../watcher/act/fencing/suspended-machine.ts';
-import { formatPowerQueries } from '../../../../verify/static/scripts/power-script.ts';
 import { inEachRelease, type Release } from '../../../harness/platforms/in-release.ts';
 import type { Machine, Power } from '../../../harness/testbed/vcenter/inventory.ts';
 import { withVcenter } from '../../../harness/testbed/vcenter/stand-alone.ts';
@@ -41,9 +40,6 @@ const options = {
   login_timeout: '60',
   shell_timeout: '60',
 };
-
-const runScript = async (release: Release, shell: string, script: string): Promise<ScriptOutput> =>
-  parseScriptOutput(await release.run([shell, '-s'], { input: `${script}echo end\n` }));
 
 /** Returns the codes of the preflight's findings. */
 async function probe(release: Release, fencing: object, password: string): Promise<readonly string[]> {
@@ -82,17 +78,20 @@ async function verifyDevicesBuiltByHand(release: Release): Promise<void> {
     describeDevice('fence_kdump', { pcmk_host_list: 'db1 db2' }),
     describeDevice('fence_vmware_rest', { ...options, password: 'lrm://', plug: first.name, pcmk_host_list: 'db1' }),
   ];
-  const script = formatPowerQueries({ devices, nodes: ['db1', 'db2'], topology: {}, watchdog: false });
-  const ask = async (shell: string): Promise<string> =>
-    (await runScript(release, shell, script)).all('fence').join('\n');
+  const reader = new URL('../../../../verify/static/readers/power-states.ts', import.meta.url);
+  const spawn = new URL('../../../../lib/host/processes/spawn.ts', import.meta.url);
+  const input = `import { readPowerStates } from '${reader.href}'; import { createSpawnExec } from '${spawn.href}';
+    const queries = ${JSON.stringify(listPowerQueries(devices, ['db1', 'db2']))};
+    for (const { to, says } of await readPowerStates(createSpawnExec(), queries)) console.log(to, says);`;
+  const ask = async (): Promise<string> => (await release.run([process.execPath], { input })).stdout.trim();
   const secrets = '/var/lib/pacemaker/lrm/secrets/device';
   await withVcenter(release, inventory, async () => {
-    assert.match(await ask('dash'), /^db1 .* code 1 .*secrets\/device\/password.*$/);
+    assert.match(await ask(), /^db1 .*secrets\/device\/password cannot be read$/);
     await release.shell(`mkdir -p ${secrets}; echo ${inventory.password} >${secrets}/password`);
-    for (const shell of ['dash', 'bash']) assert.equal(await ask(shell), 'db1 yes');
+    assert.equal(await ask(), 'db1 yes');
   });
   await release.shell(`printf '#!/bin/sh\\necho refused; cat; exit 1' >/usr/sbin/fence_vmware_rest`);
-  assert.doesNotMatch(await ask('dash'), new RegExp(`yes|${inventory.password}`));
+  assert.doesNotMatch(await ask(), new RegExp(`yes|${inventory.password}`));
 }
 
 async function endSuspensions(release: Release): Promise<void> {

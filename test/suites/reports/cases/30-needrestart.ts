@@ -1,6 +1,6 @@
 // Programs that restart or update the cluster's services by themselves.
 import { judgeStaticChecks } from '../../../../verify/static/checks.ts';
-import type { PlatformFacts } from '../../../../verify/static/platform-facts.ts';
+import type { PlatformFacts } from '../../../../verify/static/facts.ts';
 import { offered } from '../../../harness/region/kinds/bare-servers.ts';
 import { verify } from '../../../harness/region/verify.ts';
 import { expect } from '../../../harness/waiting.ts';

@@ -7,7 +7,6 @@ import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { parseJson } from '../../../../lib/json.ts';
 import { buildMemberLook } from '../../../../sites/bootstrap/look.ts';
 import { listPairGoals } from '../../../../sites/bootstrap/plan.ts';
-import { createSiteScript } from '../../../../verify/sites/site-script.ts';
 import { awkwardName } from '../../../harness/bootstrap/awkward-paths.ts';
 import { aPairContext, aSitesFile, bareFacts } from '../../sites/bootstrap/pretend-pair.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
@@ -72,7 +71,6 @@ it('a pair of sites quotes its paths', () => {
   });
   expectQuotedPaths([
     buildMemberLook(context, 'db1').input,
-    createSiteScript(context.config, 'first'),
     ...listCommandTexts(listPairGoals(context), bareFacts(context)),
   ]);
 });

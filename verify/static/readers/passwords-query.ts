@@ -1,8 +1,8 @@
 // A query for passwords and lines of pg_hba.conf that are weaker than SCRAM.
 
 /**
- * Selects one JSON value of the type `WeakPasswords`. The value has at most 100 roles and 100 lines, because the size
- * of the script's output is limited. The query skips lines for local connections, and `trust` lines that require a
+ * Selects one JSON value with roles and lines. The value has at most 100 roles and 100 lines, because the size
+ * of the answer is limited. The query skips lines for local connections, and `trust` lines that require a
  * client certificate. The view pg_hba_file_rules shows the file, not the rules that the postmaster has loaded.
  * https://www.postgresql.org/docs/current/view-pg-hba-file-rules.html
  */

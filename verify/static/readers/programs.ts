@@ -1,0 +1,35 @@
+// What the readers of verify share: the output of a program that a node may lack, and the result of a test.
+import { z } from 'zod';
+import type { Argv, Exec } from '../../../lib/host/processes/exec.ts';
+
+/**
+ * The result of one attempt by a node to reach another node or a fence device, or to restore a WAL segment. `says` is
+ * the outcome as text.
+ */
+export const connectionTestSchema = z.object({ to: z.string(), ok: z.boolean(), says: z.string() });
+export type ConnectionTest = z.infer<typeof connectionTestSchema>;
+
+export const reportTest = (to: string, problem: string | undefined): ConnectionTest => ({
+  to,
+  ok: problem === undefined,
+  says: problem?.trim() ?? 'yes',
+});
+
+export const listOf = <Item extends z.ZodType>(item: Item) => z.array(item).readonly();
+export const textsSchema = listOf(z.string());
+export const valuesSchema = z.record(z.string(), z.string()).readonly();
+
+/** Returns the trimmed output, whatever the exit code; empty if the program is missing. */
+export async function readOutput(exec: Exec, ...argv: Argv): Promise<string> {
+  return (await exec({ argv, timeoutMs: 20_000, maxOutputChars: 4 * 1024 * 1024 })).stdout.trim();
+}
+
+export async function readUserName(exec: Exec, uid: number): Promise<string> {
+  return /^[^:]+/.exec(await readOutput(exec, 'getent', 'passwd', String(uid)))?.[0] ?? 'UNKNOWN';
+}
+
+/** Awaits the properties of an object, whose work runs at the same time. */
+export async function awaitAll<T extends object>(work: T): Promise<{ [Key in keyof T]: Awaited<T[Key]> }> {
+  const entries = Object.entries(work).map(async ([key, value]): Promise<unknown[]> => [key, await value]);
+  return Object.fromEntries(await Promise.all(entries)) as { [Key in keyof T]: Awaited<T[Key]> };
+}
