@@ -1,6 +1,6 @@
 // Connects bootstrap's main loop (goal-loop.ts) to the real nodes: collects facts, runs commands, writes the log and
 // prints the progress.
-import { findConnectionError, type Hosts } from '../../lib/host/hosts.ts';
+import type { Hosts } from '../../lib/host/hosts.ts';
 import type { Result } from '../../lib/host/processes/exec.ts';
 import type { Log } from '../../lib/host/log.ts';
 import { hideSecretArguments, maskSecrets } from '../../lib/host/log.ts';
@@ -14,10 +14,11 @@ import { printedStateNames, type SideEffects } from './goal-loop.ts';
 import { toHostFacts } from '../look/facts-reader.ts';
 import type { Message } from '../../region/messages.ts';
 import { moveSecretsToInput } from './secret-parameters.ts';
-import { buildCallCommand, parseCallAnswer } from '../../lib/host/node-calls/call.ts';
+import { buildCallCommand } from '../../lib/host/node-calls/call.ts';
 import { lookCall } from '../look/host/call.ts';
 import type { KnownHash } from '../look/host/files.ts';
 import { buildLookRequest } from '../look/look-request.ts';
+import { takeLook } from '../look/take-look.ts';
 
 export type SideEffectOptions = {
   readonly context: RegionContext;
@@ -36,10 +37,9 @@ export function createSideEffects(given: SideEffectOptions, names: readonly stri
   const known = new Map<string, KnownHash | undefined>();
   const collectHostFacts = async (name: string): Promise<{ name: string; host: HostFacts } | { lost: Message }> => {
     const request = { ...buildLookRequest(context.spec, context.layout, name), known: known.get(name) };
-    const result = await hosts.run(name, buildCallCommand(lookCall, request));
-    const because = findConnectionError(result);
-    if (because !== undefined) return { lost: { code: 'HOST_LOST', host: name, because } };
-    const answer = parseCallAnswer(lookCall, result);
+    const seen = await takeLook(hosts, name, lookCall, buildCallCommand(lookCall, request));
+    if ('lost' in seen) return seen;
+    const { answer } = seen;
     known.set(name, answer.known);
     return { name, host: toHostFacts(answer, context.spec.cluster.resources.postgresql) };
   };

@@ -132,6 +132,7 @@ export type HostFacts = {
   readonly sbdUse?: 'level' | 'disks' | undefined;
   /** The devices of `fencing.sbd` or `fencing.watchdog`; undefined without these keys. */
   readonly sbd?: { readonly hasWatchdog: boolean; readonly disks: Readonly<Record<string, SbdDiskFacts | undefined>> };
+  /** Undefined if no node has `routes` in the region file. */
   readonly routes?: readonly { readonly to: string; readonly via: string }[];
   /**
    * The owner, group and mode of the directory for `postgres.log.group`, such as `postgres:adm 2750`; undefined if it

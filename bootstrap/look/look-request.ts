@@ -80,6 +80,7 @@ export function buildLookRequest(
     node: {
       names: [...new Set([...listHostsToResolve(spec).map((host) => host.name), ...listClientHostNames(spec)])],
       hasQuorumDevice: spec.quorum !== undefined,
+      hasRoutes: spec.nodes.some(({ routes }) => routes.length > 0),
       logDirectory: groupLogDirectory,
       version: layout.version,
       extensions: [...new Set(listDatabases(spec).flatMap(({ extensions }) => extensions))],

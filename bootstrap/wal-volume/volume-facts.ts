@@ -6,7 +6,7 @@ import { readOrUndefined } from '../../lib/host/files/bounded-read.ts';
 import { exists, listDirectory } from '../../lib/host/files/disk.ts';
 import { measureFileSystem } from '../../node/facts/file-system.ts';
 import { findFstabSource, isMountPoint, listParents } from '../../node/facts/mounts.ts';
-import { isOwned, isWritable, leadsToDirectory, readLinkTarget, resolvePath } from '../../lib/host/files/tree.ts';
+import { isOwned, readLinkTarget, resolvePath } from '../../lib/host/files/tree.ts';
 import { listWal } from '../../node/data/wal-volume.ts';
 
 /**
@@ -59,10 +59,14 @@ export function hasUnfinishedWal({ volume, building }: WalPlaces): boolean {
   return links.some((name) => leadsTo(join(building, name), volume)) || exists(`${volume}/cfha-filling`);
 }
 
-/** Returns the facts that the service user reads. */
-export function readOwnerWalFacts(places: WalPlaces, data: string): z.infer<typeof ownerWalFactSchema>[] {
+/** Returns the facts that the service user reads. `isWritable`: whether the volume is a directory in which that user may write. */
+export function readOwnerWalFacts(
+  places: WalPlaces,
+  data: string,
+  isWritable: boolean,
+): z.infer<typeof ownerWalFactSchema>[] {
   const { volume } = places;
-  const isOwn = readOrUndefined(() => leadsToDirectory(volume) && isOwned(volume) && isWritable(volume)) === true;
+  const isOwn = isWritable && isOwned(volume);
   const hasWal = isOwn && listWal(volume).length > 0;
   return listTrue([
     ['linked', leadsTo(`${data}/pg_wal`, volume)],

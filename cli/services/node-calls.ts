@@ -5,7 +5,6 @@ import type { AnyNodeCall, CallLoaders } from '../../lib/host/node-calls/node-en
 // prettier-ignore
 export const nodeCalls: CallLoaders = new Map<string, () => Promise<AnyNodeCall>>([
   ['look', async () => (await import('../../bootstrap/look/host/call.ts')).lookCall],
-  ['look-as-service-user', async () => (await import('../../bootstrap/look/host/service-user.ts')).serviceUserLookCall],
   ['look-at-member', async () => (await import('../../sites/bootstrap/member-call.ts')).memberLookCall],
   ['installed-version', async () => (await import('../../bootstrap/look/host/installed-version.ts')).installedVersionCall],
   ['format-disk', async () => (await import('../../bootstrap/storage/block-device.ts')).formatDiskCall],

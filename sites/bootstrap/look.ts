@@ -7,8 +7,8 @@ import type { HostFacts } from '../../bootstrap/look/facts.ts';
 import type { LookRequest } from '../../bootstrap/look/host/call.ts';
 import type { KnownHash } from '../../bootstrap/look/host/files.ts';
 import { buildLookRequest } from '../../bootstrap/look/look-request.ts';
-import { findConnectionError, type Hosts } from '../../lib/host/hosts.ts';
-import { buildCallCommand, parseCallAnswer } from '../../lib/host/node-calls/call.ts';
+import type { Hosts } from '../../lib/host/hosts.ts';
+import { buildCallCommand } from '../../lib/host/node-calls/call.ts';
 import { parseJson } from '../../lib/json.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { monitoringFile } from '../../lib/pacemaker/status-record.ts';
@@ -21,6 +21,7 @@ import type { PairContext } from './context.ts';
 import type { MemberFacts, PairFacts } from './facts.ts';
 import { memberLookCall, type MemberAnswer } from './member-call.ts';
 import { installationRecordPath, serviceUnit } from './paths.ts';
+import { takeLook } from '../../bootstrap/look/take-look.ts';
 
 const isSite = ({ spec }: PairContext, name: string): boolean => spec.nodes.some((node) => node.name === name);
 
@@ -91,10 +92,9 @@ type SeenMember = { readonly name: string; readonly host: HostFacts; readonly me
 export function createPairFactsCollector(context: PairContext, hosts: Hosts): SideEffects<PairFacts>['collectFacts'] {
   const known = new Map<string, KnownHash | undefined>();
   const lookAt = async (name: string): Promise<SeenMember | Message> => {
-    const result = await hosts.run(name, buildMemberLook(context, name, known.get(name)));
-    const because = findConnectionError(result);
-    if (because !== undefined) return { code: 'HOST_LOST', host: name, because };
-    const answer = parseCallAnswer(memberLookCall, result);
+    const seen = await takeLook(hosts, name, memberLookCall, buildMemberLook(context, name, known.get(name)));
+    if ('lost' in seen) return seen.lost;
+    const { answer } = seen;
     known.set(name, answer.look.known);
     const host = toHostFacts(answer.look, context.spec.cluster.resources.postgresql);
     return { name, host: omitStandbySettings(host), member: toMemberFacts(answer) };

@@ -1,20 +1,17 @@
 // The look: one node call that reads a host's files, units, data directory and cluster state. Bootstrap compares the
 // answer with each desired state (goal). The call changes nothing. It runs after each goal and during each wait, so its
 // readings run at the same time.
-import { readlinkSync } from 'node:fs';
 import * as z from 'zod';
 import { asServiceUser, isRootControlledPath } from '../../../lib/host/files/as-owner.ts';
 import { readOrUndefined } from '../../../lib/host/files/bounded-read.ts';
-import { exists, realPath } from '../../../lib/host/files/disk.ts';
+import { exists } from '../../../lib/host/files/disk.ts';
 import { findUser } from '../../../lib/host/identity.ts';
 import { findEnclosingNetwork } from '../../../lib/host/network/address.ts';
-import { buildCallCommand, defineNodeCall, parseCallAnswer } from '../../../lib/host/node-calls/call.ts';
+import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
 import type { Exec } from '../../../lib/host/processes/exec.ts';
-import { listPids } from '../../../lib/host/processes/processes.ts';
 import { hiddenOptionsFolder } from '../../../lib/pacemaker/fencing/agent-call.ts';
 import { recordOf } from '../../../lib/record-schema.ts';
 import { executablePath } from '../../../meta/executable-path.ts';
-import { isMountPoint } from '../../../node/facts/mounts.ts';
 import { readInterfaces, resolveNames } from '../../../node/facts/network.ts';
 import { findNameOfId, readRights } from '../../../node/facts/owners.ts';
 import { labelFactsSchema, labelQuestionSchema, readLabels } from '../../storage/labels.ts';
@@ -28,18 +25,15 @@ import {
 } from './cluster.ts';
 import { deviceFactsSchema, deviceQuestionSchema, readDevices } from './devices.ts';
 import { hashExecutable, hashFiles, knownHashSchema, type HashedFile, type KnownHash } from './files.ts';
-import {
-  postgresAnswerSchema,
-  postgresQuestionSchema,
-  serviceUserLookCall,
-  type PostgresAnswer,
-} from './service-user.ts';
+import { actAs } from './owner.ts';
+import { postgresAnswerSchema, postgresQuestionSchema, readPostgres } from './service-user.ts';
 
 const texts = z.array(z.string()).readonly();
 
 const nodeQuestionSchema = z.object({
   names: texts,
   hasQuorumDevice: z.boolean(),
+  hasRoutes: z.boolean(),
   logDirectory: z.string(),
   version: z.number(),
   extensions: texts,
@@ -115,7 +109,7 @@ async function readNode(exec: Exec, question: NodeQuestion, user: string): Promi
     readLabels(exec, question.labels),
     resolveNames(exec, question.names),
     readInterfaces(exec),
-    readRoutes(exec),
+    question.hasRoutes ? readRoutes(exec) : {},
     describeRights(exec, question.logDirectory),
   ]);
   return {
@@ -131,51 +125,7 @@ async function readNode(exec: Exec, question: NodeQuestion, user: string): Promi
   };
 }
 
-/** Only root can see the program of every process. */
-function listServerPids(bindir: string): readonly number[] {
-  const program = realPath(`${bindir}/postgres`);
-  return listPids().filter((pid) => readOrUndefined(() => readlinkSync(`/proc/${pid}/exe`)) === program);
-}
-
-function findUnreadState(data: string): 'mount' | 'absent' | undefined {
-  if (isMountPoint(data)) return 'mount';
-  return exists(data) ? undefined : 'absent';
-}
-
-type OwnerFacts = Readonly<{ files: readonly HashedFile[]; postgres: PostgresAnswer }>;
-
-/**
- * Root takes from the service user's answer only the files that it has asked for. Data that this user cannot read,
- * because the user is missing or the disk hangs, count as foreign.
- */
-async function askServiceUser(exec: Exec, { user, node }: LookRequest, files: readonly string[]): Promise<OwnerFacts> {
-  if (node === undefined) return { files: await hashAs(exec, user, files), postgres: { data: { state: 'absent' } } };
-  const { data, bindir, repository, extended } = node.postgres;
-  const state = findUnreadState(data);
-  const unread: OwnerFacts = {
-    files: [],
-    postgres: { data: state ? { state } : { state: 'foreign', version: 0, was: '' } },
-  };
-  if ((await findUser(user, exec)) === undefined) return unread;
-  const request = {
-    ...node.postgres,
-    repository: repository && exists(repository.config) ? repository : undefined,
-    files,
-    readsData: state === undefined,
-    serverPids: listServerPids(bindir),
-  };
-  // Each of its programs has 20 seconds, and only the queries follow each other.
-  const timeoutMs = (40 + 20 * extended.length) * 1000;
-  const result = await exec({ ...buildCallCommand(serviceUserLookCall, request, user), timeoutMs });
-  if (result.failure === 'timed out') return unread;
-  const answer = parseCallAnswer(serviceUserLookCall, result);
-  return {
-    files: answer.files.filter(({ path }) => files.includes(path)),
-    postgres: { ...answer.postgres, ...(state && { data: { state } }) },
-  };
-}
-
-async function hashAs(exec: Exec, name: string, paths: readonly string[]): Promise<readonly HashedFile[]> {
+async function hashAs(exec: Exec, name: string, paths: readonly string[] = []): Promise<readonly HashedFile[]> {
   const user = paths.length === 0 ? undefined : await findUser(name, exec);
   return user === undefined ? [] : asServiceUser(user, () => hashFiles(paths));
 }
@@ -201,15 +151,19 @@ function describeExecutable(known: KnownHash | undefined): readonly HashedFile[]
 
 export async function lookAtHost(exec: Exec, request: LookRequest): Promise<LookAnswer> {
   const paths = Map.groupBy(request.files, findReader);
-  const [theirs, units, node, known, hidden] = await Promise.all([
-    askServiceUser(exec, request, paths.get('service user') ?? []),
+  const user = await findUser(request.user, exec);
+  const [postgres, units, node, known, hidden, theirs] = await Promise.all([
+    request.node
+      ? readPostgres(user && actAs(user, exec), request.node.postgres)
+      : { data: { state: 'absent' } as const },
     readUnitsAndCib(exec, request),
     request.node && readNode(exec, request.node, request.user),
     hashExecutable(executablePath, request.known),
-    hashAs(exec, 'hacluster', paths.get('hacluster') ?? []),
+    hashAs(exec, 'hacluster', paths.get('hacluster')),
+    hashAs(exec, request.user, paths.get('service user')),
   ]);
-  const files = [...hashFiles(paths.get('root') ?? []), ...hidden, ...theirs.files, ...describeExecutable(known)];
-  return { ...units, files: await nameOwners(exec, files), known, postgres: theirs.postgres, node };
+  const files = [...hashFiles(paths.get('root') ?? []), ...hidden, ...theirs, ...describeExecutable(known)];
+  return { ...units, files: await nameOwners(exec, files), known, postgres, node };
 }
 
 export const lookCall = defineNodeCall({

@@ -1,11 +1,11 @@
-// Finds out whose data a data directory has. Runs as the service user.
+// Finds out whose data a data directory has.
 import { readdirSync } from 'node:fs';
 import * as z from 'zod';
 import { readFirstLine, readOrUndefined } from '../../../lib/host/files/bounded-read.ts';
 import { exists } from '../../../lib/host/files/disk.ts';
-import type { Exec } from '../../../lib/host/processes/exec.ts';
 import { removedLinePrefix } from '../../files/data-directory.ts';
 import { isRegularFile } from './files.ts';
+import type { Owner } from './owner.ts';
 
 /** `mount`: the directory is a mount point. `ours`: cfha created it for a region. `foreign`: it has other files. */
 export const dataFactsSchema = z.union([
@@ -32,18 +32,18 @@ function readRegionName(data: string): string | undefined {
   return /^[^#]*# cfha region (\S*)/.exec(line)?.[1] ?? '';
 }
 
-export async function readDataFacts(exec: Exec, data: string, bindir: string): Promise<DataFacts> {
-  if (readOrUndefined(() => readdirSync(data))?.length === 0) return { state: 'empty' };
+export async function readDataFacts({ exec, read }: Owner, data: string, bindir: string): Promise<DataFacts> {
+  if (read(() => readOrUndefined(() => readdirSync(data)))?.length === 0) return { state: 'empty' };
   const readControlField = async (label: string): Promise<string> => {
     const argv = [`${bindir}/pg_controldata`, '-D', data] as const;
     const { stdout } = await exec({ argv, timeoutMs: 20_000, maxOutputChars: 65_536 });
     return new RegExp(`^Database ${label}: *(.*)$`, 'm').exec(stdout)?.[1] ?? '';
   };
-  const written = readDataLine(data, 'PG_VERSION');
+  const written = read(() => readDataLine(data, 'PG_VERSION'));
   const version = /^[\d.]{1,8}$/.test(written) ? Number.parseFloat(`0${written}`) : 0;
-  const region = written === '' ? undefined : readRegionName(data);
+  const region = written === '' ? undefined : read(() => readRegionName(data));
   if (region !== undefined)
     return { state: 'ours', version, systemId: await readControlField('system identifier'), region };
-  const was = exists(`${data}/postmaster.pid`) ? 'running' : await readControlField('cluster state');
+  const was = read(() => exists(`${data}/postmaster.pid`)) ? 'running' : await readControlField('cluster state');
   return { state: 'foreign', version, was };
 }

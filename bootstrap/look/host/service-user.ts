@@ -1,19 +1,20 @@
-// The part of the look that runs as the service user: its files, its data directory, its archive, and the questions to
-// PostgreSQL. It has one process for all of them, and changes nothing.
-import { accessSync, constants } from 'node:fs';
+// The part of the look that needs the rights of the service user: its data directory, its archive, and the questions to
+// PostgreSQL.
+import { readlinkSync } from 'node:fs';
 import * as z from 'zod';
 import { readHead, readOrUndefined } from '../../../lib/host/files/bounded-read.ts';
-import { exists } from '../../../lib/host/files/disk.ts';
+import { exists, realPath } from '../../../lib/host/files/disk.ts';
 import { decodeLosslessly } from '../../../lib/host/files/lossless-text.ts';
-import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
-import type { Exec } from '../../../lib/host/processes/exec.ts';
 import { limits } from '../../../lib/limits.ts';
 import { formatPgOptionsAssignment } from '../../../lib/postgres/client/session-settings.ts';
 import { recordOf } from '../../../lib/record-schema.ts';
 import { ownerWalFactSchema, readOwnerWalFacts, walPlacesSchema } from '../../wal-volume/volume-facts.ts';
 import { archiveAnswerSchema, askRepository, hasBackupIn, isWritableDirectory, readArchive } from './archive.ts';
 import { dataFactsSchema, readDataFacts, readDataLine } from './data.ts';
-import { hashedFileSchema, hashFiles, isRegularFile } from './files.ts';
+import { isRegularFile } from './files.ts';
+import { isMountPoint } from '../../../node/facts/mounts.ts';
+import { askProgram } from '../../../lib/host/processes/ask.ts';
+import type { Owner } from './owner.ts';
 
 const texts = z.array(z.string()).readonly();
 
@@ -39,14 +40,7 @@ export const postgresQuestionSchema = z.object({
   site: z.object({ write: z.string().optional() }).optional(),
 });
 
-const requestSchema = postgresQuestionSchema.extend({
-  files: texts,
-  /** False if the data directory is missing, or is a mount point. */
-  readsData: z.boolean(),
-  /** The processes that run the program `postgres` of `bindir`. */
-  serverPids: z.array(z.number()).readonly(),
-});
-type Request = z.infer<typeof requestSchema>;
+type Question = z.infer<typeof postgresQuestionSchema>;
 
 export const postgresAnswerSchema = z.object({
   data: dataFactsSchema,
@@ -64,9 +58,16 @@ export const postgresAnswerSchema = z.object({
 });
 export type PostgresAnswer = z.infer<typeof postgresAnswerSchema>;
 
-async function askServer(exec: Exec, request: Request): Promise<Pick<PostgresAnswer, 'server' | 'extensions'>> {
-  const { data, bindir, socket, port, sql, extended, serverPids } = request;
-  if (!serverPids.includes(Number(readDataLine(data, 'postmaster.pid')))) return {};
+/** The service user chooses the pid, and only root can see the program of every process. */
+function isServerRunning({ read }: Owner, { data, bindir }: Question): boolean {
+  const pid = read(() => readDataLine(data, 'postmaster.pid'));
+  return (
+    /^[1-9]\d*$/.test(pid) && readOrUndefined(() => readlinkSync(`/proc/${pid}/exe`)) === realPath(`${bindir}/postgres`)
+  );
+}
+
+async function askServer({ exec }: Owner, question: Question): Promise<Pick<PostgresAnswer, 'server' | 'extensions'>> {
+  const { bindir, socket, port, sql, extended } = question;
   const psql = ['env', formatPgOptionsAssignment(), `${bindir}/psql`, '-XAtq', '-v', 'ON_ERROR_STOP=1'] as const;
   const place = [...(socket === '' ? [] : ['-h', socket]), '-p', String(port)];
   const ask = async (database: string, input: string): Promise<string> => {
@@ -82,60 +83,76 @@ async function askServer(exec: Exec, request: Request): Promise<Pick<PostgresAns
   return { server, extensions: Object.fromEntries(extensions) };
 }
 
-async function readData(exec: Exec, request: Request): Promise<PostgresAnswer> {
-  const { data, bindir, readsData } = request;
-  if (!readsData) return { data: { state: 'absent' } };
-  const file = `${data}/pg_hba.conf`;
-  const bytes = isRegularFile(file) ? (readHead(file, limits.accessFile.max) ?? Buffer.alloc(0)) : undefined;
-  const [facts, server] = await Promise.all([readDataFacts(exec, data, bindir), askServer(exec, request)]);
-  return { data: facts, access: bytes && decodeLosslessly(bytes), ...server };
+function findUnreadData(data: string): PostgresAnswer['data'] | undefined {
+  if (isMountPoint(data)) return { state: 'mount' };
+  return exists(data) ? undefined : { state: 'absent' };
+}
+
+function readAccessFile(file: string): string | undefined {
+  return isRegularFile(file) ? decodeLosslessly(readHead(file, limits.accessFile.max) ?? Buffer.alloc(0)) : undefined;
+}
+
+async function readData(owner: Owner, question: Question): Promise<PostgresAnswer> {
+  const { data, bindir } = question;
+  const unread = findUnreadData(data);
+  if (unread !== undefined) return { data: unread };
+  const [facts, server] = await Promise.all([
+    readDataFacts(owner, data, bindir),
+    isServerRunning(owner, question) ? askServer(owner, question) : {},
+  ]);
+  return { data: facts, access: owner.read(() => readAccessFile(`${data}/pg_hba.conf`)), ...server };
 }
 
 /** The server logs a role that pg_hba.conf refuses, but not a client that leaves when it is asked for its password. */
-async function pingVip(exec: Exec, { vip, bindir, port }: Request): Promise<boolean> {
-  if (vip === undefined) return false;
+async function pingVip({ exec, read }: Owner, { vip, bindir, port }: Question): Promise<boolean> {
+  if (vip === undefined || !exists(`${bindir}/pg_isready`)) return false;
   const { address, role, certificate = '' } = vip;
   const { code } = await exec({
     argv: [`${bindir}/pg_isready`, '-q', '-t', '3', '-h', address, '-p', String(port), '-U', role, '-d', 'postgres'],
     // By default libpq would repeat a refused connection in clear text.
-    env: { PGSSLMODE: exists(certificate) ? 'require' : 'prefer', PGPASSFILE: '/nonexistent' },
+    env: { PGSSLMODE: read(() => exists(certificate)) ? 'require' : 'prefer', PGPASSFILE: '/nonexistent' },
     timeoutMs: 20_000,
   });
   return code === 0;
 }
 
-async function readSite(exec: Exec, data: string, write: string | undefined): Promise<PostgresAnswer['site']> {
+async function readSite(
+  { exec, read }: Owner,
+  data: string,
+  write: string | undefined,
+): Promise<PostgresAnswer['site']> {
   const [canArchive, hasBackup] =
     write === undefined
       ? [false, false]
       : await Promise.all([isWritableDirectory(exec, write), hasBackupIn(exec, write)]);
-  return { hasStandbySignal: exists(`${data}/standby.signal`), canArchive, hasBackup };
+  return { hasStandbySignal: read(() => exists(`${data}/standby.signal`)), canArchive, hasBackup };
 }
 
-function mayExecute(program: string): boolean {
-  const test = (): true => {
-    accessSync(program, constants.X_OK);
-    return true;
-  };
-  return readOrUndefined(test) ?? false;
+/** access(2) tests the real user of a process, so a change of the effective user is not enough. */
+async function listRunnable({ exec }: Owner, programs: readonly string[]): Promise<readonly string[]> {
+  const answers = await Promise.all(programs.map((program) => askProgram(exec, ['test', '-x', program], 20)));
+  return programs.filter((_, at) => answers[at] !== undefined);
 }
 
-export const serviceUserLookCall = defineNodeCall({
-  name: 'look-as-service-user',
-  request: requestSchema,
-  answer: z.object({ files: z.array(hashedFileSchema), postgres: postgresAnswerSchema }),
-  run: async (request, { exec }) => {
-    const { data, wal } = request;
-    const [ofData, vipAnswers, archive, repository, site] = await Promise.all([
-      readData(exec, request),
-      pingVip(exec, request),
-      request.archive === undefined ? undefined : readArchive(exec, request.archive),
-      request.repository && askRepository(exec, request.repository.argv),
-      request.site && readSite(exec, data, request.site.write),
-    ]);
-    const runnablePrograms = request.programs.filter(mayExecute);
-    const walVolume = wal && readOwnerWalFacts(wal, data);
-    const postgres = { ...ofData, vipAnswers, runnablePrograms, archive, repository, walVolume, site };
-    return { files: hashFiles(request.files), postgres };
-  },
-});
+async function readWalVolume({ exec, read }: Owner, { wal, data }: Question): Promise<PostgresAnswer['walVolume']> {
+  if (wal === undefined) return undefined;
+  const isWritable = await isWritableDirectory(exec, wal.volume);
+  return read(() => readOwnerWalFacts(wal, data, isWritable));
+}
+
+/** `owner`: undefined if the service user does not exist. Data that it cannot read count as foreign. */
+export async function readPostgres(owner: Owner | undefined, question: Question): Promise<PostgresAnswer> {
+  if (owner === undefined) return { data: findUnreadData(question.data) ?? { state: 'foreign', version: 0, was: '' } };
+  const [ofData, vipAnswers, runnablePrograms, walVolume, archive, repository, site] = await Promise.all([
+    readData(owner, question),
+    pingVip(owner, question),
+    listRunnable(owner, question.programs),
+    readWalVolume(owner, question),
+    question.archive === undefined ? undefined : readArchive(owner.exec, question.archive),
+    question.repository && exists(question.repository.config)
+      ? askRepository(owner.exec, question.repository.argv)
+      : undefined,
+    question.site && readSite(owner, question.data, question.site.write),
+  ]);
+  return { ...ofData, vipAnswers, runnablePrograms, walVolume, archive, repository, site };
+}

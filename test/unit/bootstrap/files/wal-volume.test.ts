@@ -66,7 +66,7 @@ describe('the WAL of the first instance', () => {
     const calls = { attach: attachFirstWalCall, discard: discardFirstWalCall };
     const run = (step: keyof typeof calls) =>
       void calls[step].run({ volume, building }, { exec: localExec, say: () => undefined });
-    const look = (data: string) => readOwnerWalFacts({ volume, building }, data);
+    const look = (data: string) => readOwnerWalFacts({ volume, building }, data, true);
     return { volume, building, wal: join(building, 'pg_wal'), run, look };
   }
 
