@@ -38,6 +38,9 @@ export const isBlockDevice = (path: string): boolean => readOrUndefined(() => st
 const hasNoSignature = async (exec: Exec, device: string): Promise<boolean> =>
   (await askProgram(exec, ['wipefs', '-n', device])) === '';
 
+const hasNoParts = async (exec: Exec, device: string): Promise<boolean> =>
+  (await askProgram(exec, ['lsblk', '-n', '-o', 'NAME', device]))?.split('\n').length === 1;
+
 function isInUse(device: string): boolean {
   const tables = ['/proc/mounts', '/proc/swaps'].filter(exists).map((file) => readFileSync(file, 'utf8'));
   return tables.some((table) => `\n${table}`.includes(`\n${realPath(device)} `));
@@ -50,7 +53,7 @@ function isInUse(device: string): boolean {
 export async function isBlank(exec: Exec, device: string, leastBytes = 32 * megabyte): Promise<boolean> {
   const bytes = Number((await askProgram(exec, ['blockdev', '--getsize64', device])) ?? 0);
   if (!(bytes >= leastBytes) || isInUse(device) || !(await hasNoSignature(exec, device))) return false;
-  if ((await askProgram(exec, ['lsblk', '-n', '-o', 'NAME', device]))?.split('\n').length !== 1) return false;
+  if (!(await hasNoParts(exec, device))) return false;
   const hasZeros = (from: number, count: number) =>
     succeeds(exec, ['cmp', '-s', '-n', String(count), '-i', `${from}:0`, device, '/dev/zero']);
   return (await hasZeros(0, leastBytes / 2)) && hasZeros((Math.floor(bytes / megabyte) - 1) * megabyte, megabyte);

@@ -19,9 +19,8 @@ import { recordedRegion } from '../../harness/region/kinds/recorded.ts';
 import { edit, nodesOfSetup, withAgent, withLinkTimers, withTotem, pairs } from './pretend-pcs.ts';
 import { nodeFileEffects } from './pretend-node-files.ts';
 import { sourceEffects } from './pretend-sources.ts';
-import { called, readRequest } from './pretend-calls.ts';
-import { labelDirectoryCall } from '../../../bootstrap/storage/labels.ts';
-import { mountCall, ownMountPointCall } from '../../../bootstrap/storage/mount-point.ts';
+import { called } from './pretend-calls.ts';
+import { storageEffects } from './pretend-storage.ts';
 
 /** The recorded region, with the default profile. */
 export const aFile = { ...recordedRegion, cluster: {} };
@@ -260,30 +259,7 @@ export class PretendHosts implements SideEffects {
     },
     'link-timers': ({ host, args }) => void (host.corosync &&= withLinkTimers(host.corosync, args)),
     debian: ({ host }) => void (host.corosync = undefined),
-    'format-disk': ({ host }) => {
-      if (host.storage?.state === 'foreign') return 'not blank';
-      host.storage = { state: 'made', mounted: false };
-      return undefined;
-    },
-    mount: ({ host, sent }) => {
-      const { at, from } = readRequest(mountCall, sent);
-      if (from.startsWith('UUID=') && host.storage?.state !== 'made') return 'special device does not exist';
-      if (from.startsWith('UUID=')) host.storage = { state: 'made', mounted: true };
-      host.folders = { ...host.folders, [at]: { from, fstab: from, owner: 'root', mode: '0755' } };
-      return undefined;
-    },
-    'own-mount-point': ({ host, sent }) => {
-      const { at, mode } = readRequest(ownMountPointCall, sent);
-      const folder = host.folders?.[at];
-      if (folder === undefined) return 'no such directory';
-      host.folders = { ...host.folders, [at]: { ...folder, owner: 'postgres', mode } };
-      return undefined;
-    },
-    'label-directory': ({ host, sent }) => {
-      const { type, folder } = readRequest(labelDirectoryCall, sent);
-      host.labels = { ...host.labels, [folder]: { wanted: type, is: type } };
-      return undefined;
-    },
+    ...storageEffects,
     cfha: ({ host, args }) => {
       if (args[0] === 'restart') return void (host.pendingRestart = []);
       if (args[0] === 'migrate') return this.migrate(args.includes('--back'));

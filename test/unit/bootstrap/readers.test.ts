@@ -31,7 +31,7 @@ const server = JSON.stringify({
   use: { slots: [{ name: 'db2', logical: false, inUse: true }], receivers: ['db2'], origins: [] },
   invalid: [{ line: 3, error: 'no' }],
 });
-const look = `${JSON.stringify({
+const look = JSON.stringify({
   answer: {
     files: { '/etc/cfha/fencing.password': { sha256: `0${'a'.repeat(63)}`, mode: '0600', owner: 'root' } },
     units: { 'pcsd.service': { active: true, enabled: true }, 'postgresql.service': { active: false, enabled: false } },
@@ -52,7 +52,7 @@ const look = `${JSON.stringify({
       vipAnswers: true,
     },
   },
-})}`;
+});
 
 describe('the survey', () => {
   it('is read', () => {

@@ -21,7 +21,7 @@ export const straceArgv = (file: string): readonly string[] => [
   '-e',
   'signal=none',
   '-e',
-  'trace=%file,%process,setuid',
+  'trace=%file,%process,setuid,setresuid',
   '-o',
   file,
 ];
@@ -41,7 +41,10 @@ export function pathsIn(lines: readonly string[]): ReadonlySet<string> {
 /** PostgreSQL's programs in a directory that were run by a process which had not become another user. */
 export function programsOfRoot(lines: readonly string[], directory: string): readonly string[] {
   const calls = lines.flatMap(callsIn);
-  const others = marked(calls, ({ name, words }) => name === 'setuid' && /^[1-9]/.test(words));
+  // setpriv uses setresuid. seteuid does too, but leaves the real and the saved id, which it gives as -1.
+  const others = marked(calls, ({ name, words }) =>
+    name === 'setresuid' ? /^([1-9]\d*), \1, \1\b/.test(words) : name === 'setuid' && /^[1-9]/.test(words),
+  );
   const programs = calls.filter((call) => call.name === 'execve' && !others.has(call)).flatMap(pathsOf);
   return [...new Set(programs.filter((program) => program.startsWith(`${directory}/`)))];
 }
