@@ -1,17 +1,12 @@
 // A procedure is an update, a major upgrade or a restore, as a list of steps that are safe to repeat. The finished
 // steps are recorded in a file on one node. So if cfha is killed, the same command continues the procedure, even from
 // another host. See docs/decisions/0028.
-import {
-  formatProcedure,
-  parseProcedure,
-  procedureFile,
-  procedureFileScripts,
-  type Procedure,
-} from '../bootstrap/procedure/record.ts';
+import { formatProcedure, parseProcedure, procedureFile, type Procedure } from '../bootstrap/procedure/record.ts';
 import { findAbsentNode, type StepId } from '../bootstrap/procedure/step-ids.ts';
 import { getCurrentChange } from '../lib/changes/current.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
-import { listNodes, runOn, scriptArgv, type ProcedureHosts } from './region.ts';
+import { callOn, listNodes, runOn, type ProcedureHosts } from './region.ts';
+import { readRecordArgv, writeRecordCall } from '../bootstrap/procedure/record-file.ts';
 
 export type { Procedure };
 
@@ -34,7 +29,7 @@ export function describeStart(startMs: number): Pick<Procedure, 'settings' | 'fi
  */
 async function findRecord(region: ProcedureHosts): Promise<{ node: string; text: string }> {
   for (const node of listNodes(region)) {
-    const text = await runOn(region, node, scriptArgv(procedureFileScripts.read, procedureFile));
+    const text = await runOn(region, node, readRecordArgv(procedureFile));
     if (text !== '') return { node, text };
   }
   return { node: listNodes(region)[0] ?? '', text: '' };
@@ -72,7 +67,7 @@ export async function runRemainingSteps(
 ): Promise<void> {
   const { node } = await findRecord(region);
   const record = (state: Procedure) =>
-    runOn(region, node, scriptArgv(procedureFileScripts.write, procedureFile, formatProcedure(state)));
+    callOn(region, node, writeRecordCall, { file: procedureFile, text: formatProcedure(state) });
   let state = procedure;
   await record(state);
   for (const step of listRemainingSteps(procedure, steps)) {
@@ -84,7 +79,7 @@ export async function runRemainingSteps(
     if (next !== undefined && step === steps.at(-1)) state = { ...state, awaitsAccept: true };
     await record(state);
   }
-  if (next === undefined) await runOn(region, node, scriptArgv(procedureFileScripts.remove, procedureFile));
+  if (next === undefined) await runOn(region, node, ['rm', '-f', procedureFile]);
 }
 
 export type ProcedurePlan = {

@@ -4,18 +4,17 @@ import * as z from 'zod';
 import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
 import { parseJson } from '../../lib/json.ts';
 import { getAttribute, type View } from '../../lib/pacemaker/cib/region-view.ts';
-import { volumeFunctions } from '../../lib/postgres/data/volumes.ts';
 import { formatSize } from '../../lib/units/size.ts';
+import { existCall } from '../../node/facts/paths.ts';
 import { listEarlierDataSteps } from '../../update/cluster-steps.ts';
 import type { Restore } from '../../update/plan.ts';
 import { createStep, refuseIf, type Procedure, type Step } from '../../update/procedure.ts';
 import {
+  callAsPostgres,
   listNodes,
   readNodeControlData,
   readView,
-  runAsPostgres,
   runOn,
-  scriptArgv,
   type ConnectedRegion,
 } from '../../update/region.ts';
 import {
@@ -28,17 +27,7 @@ import {
 } from '../../update/replacement.ts';
 import { expectRoom, measureData } from '../../update/room.ts';
 import { listStoppingSteps } from '../../update/stopping/steps.ts';
-
-/** The shell scripts get the directory of the restored data. */
-export const restoreScripts = {
-  // For a node that has lost its data directory. `cfha backup restore` has replaced postgresql.auto.conf by settings
-  // that keep a copy apart from the region. The backup's own file comes back, without the settings of a standby and of
-  // a recovery.
-  useBackupSettings: `auto=$1/postgresql.auto.conf; : >"$auto"
-[ ! -f "$auto.cfha-original" ] || sed -E '/^[[:space:]]*(primary_|recovery_(target|end|min)|restore_command)/Id' "$auto.cfha-original" >"$auto"`,
-  // Removes a result that has an unreadable database. The result's tablespaces would be in the way of the next restore.
-  discardFailed: `${volumeFunctions}discard_tablespaces "$1.cfha-incomplete" /; rm -rf --one-file-system -- "$1.cfha-incomplete"`,
-} as const;
+import { discardFailedCall, useBackupSettingsCall } from './restored-data.ts';
 
 const restoreArgv = ({ target, settings }: Procedure, ...options: readonly string[]): Argv => [
   'cfha',
@@ -50,7 +39,7 @@ const restoreArgv = ({ target, settings }: Procedure, ...options: readonly strin
 ];
 
 const exists = async (region: ConnectedRegion, node: string, path: string): Promise<boolean> =>
-  (await runAsPostgres(region, node, scriptArgv('[ ! -e "$1" ] || echo yes', path))) !== '';
+  (await callAsPostgres(region, node, existCall, [path])).includes(true);
 
 const restorePlanSchema = z.object({
   backup: z.string(),
@@ -134,11 +123,11 @@ async function restoreNextData(region: ConnectedRegion, procedure: Procedure): P
   }
   if (await exists(region, successor, `${from.data}/${config === undefined ? 'postgresql.conf' : 'PG_VERSION'}`))
     await copyConfigurationFiles(region, procedure, next);
-  else await runAsPostgres(region, successor, scriptArgv(restoreScripts.useBackupSettings, next));
+  else await callAsPostgres(region, successor, useBackupSettingsCall, { next });
 }
 
 const discardFailedRestore = (region: ConnectedRegion, procedure: Procedure): Promise<unknown> =>
-  runAsPostgres(region, procedure.successor, scriptArgv(restoreScripts.discardFailed, locateNextData(procedure)));
+  callAsPostgres(region, procedure.successor, discardFailedCall, { next: locateNextData(procedure) });
 
 const describeRestoreRollback = (region: ConnectedRegion, procedure: Procedure): OwnRollback => ({
   discard: () => discardFailedRestore(region, procedure),

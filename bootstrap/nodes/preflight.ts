@@ -17,7 +17,7 @@ import { listAgentParameters } from '../../region/file/schema.ts';
 import type { BootstrapRunContext } from '../request.ts';
 import { collectFindings } from '../run.ts';
 import { findByName, isPresent, listJoiningNodes, type NodeChange } from './change.ts';
-import { pauseOwner } from './goals/node-list.ts';
+import { pauseOwner } from './relisting.ts';
 import { blockIf, listMixedChanges } from './obstacles.ts';
 
 export async function collectNodeChangeFindings(

@@ -9,8 +9,9 @@ import type { Message } from '../../region/messages.ts';
 import { includesNode } from '../nodes/change.ts';
 import { parseRemoval } from '../nodes/removal-option.ts';
 import type { BootstrapRequest } from '../request.ts';
-import { parseProcedure, procedureFile, procedureFileScripts, type Procedure } from './record.ts';
+import { parseProcedure, procedureFile, type Procedure } from './record.ts';
 import { removalFile } from './removal-record.ts';
+import { readRecordArgv } from './record-file.ts';
 
 type GuardedRequest = Pick<BootstrapRequest, 'replaced' | 'removed'>;
 
@@ -73,7 +74,7 @@ export async function findUnfinishedProcedure(
   request: GuardedRequest,
   names: readonly string[],
 ): Promise<Message | undefined> {
-  const argv = ['sh', '-euc', procedureFileScripts.read, 'procedure', procedureFile] as const;
+  const argv = readRecordArgv(procedureFile);
   const findings = await Promise.all(
     names.map(async (host): Promise<Message | undefined> => {
       const result = await hosts.run(host, { argv, timeoutMs: 660_000 });

@@ -7,13 +7,6 @@ import { findStepOfText, stepIdSchema, type StepId } from './step-ids.ts';
 
 export { procedureFile } from '../../lib/changes/marks.ts';
 
-/** The shell scripts that access the file $1. `write` gets the text as $2. */
-export const procedureFileScripts = {
-  read: '[ ! -e "$1" ] || cat "$1"',
-  write: 'mkdir -p "${1%/*}"; printf "%s\\n" "$2" >"$1.new"; sync "$1.new"; mv "$1.new" "$1"; sync "${1%/*}"',
-  remove: 'rm -f "$1"',
-} as const;
-
 const installationSchema = z.object({ data: absolutePath, bindir: absolutePath });
 
 const startSchema = z.object({

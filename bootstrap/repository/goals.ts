@@ -1,7 +1,9 @@
 // Goals for `backup.repository`: each node has its configuration and sees the stanza, and WAL arrives there.
 import { hashText } from '../../lib/host/files/transfer.ts';
+import { buildGoalCall } from '../../lib/host/node-calls/call.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { withSizeAndHash, type RegionContext, type WantedFile } from '../context.ts';
+import { serviceUser } from '../files/data-directory.ts';
 import { archiveFilePaths, pruneTimerFile, pruneTimerUnit } from '../files/wal-archive.ts';
 import type { Facts, HostFacts } from '../look/facts.ts';
 import type { Command, Goal } from '../plan/goal.ts';
@@ -25,6 +27,7 @@ import {
   type Repository,
 } from '../../region/repository/repository.ts';
 import type { RepositoryState } from './state.ts';
+import { archiveHistoriesCall, keepFormerKeyCall } from './node-files.ts';
 
 const listWantedFiles = (context: RegionContext, repository: Repository): readonly WantedFile[] =>
   listRepositoryFiles(context, repository).map(withSizeAndHash);
@@ -63,16 +66,13 @@ export function findInstance({ hosts }: Facts): { readonly node: string; readonl
   return all.find(({ isPrimary }) => isPrimary) ?? all[0];
 }
 
-// The line with the new key comes on standard input.
-const keepFormerKeyProgram = `grep -qxF -f - "$1" || install -m 600 -- "$1" "$1.until-$(date -u +%Y%m%dT%H%M%SZ)"`;
-
 export function buildRepositoryConfiguredGoal(context: RegionContext, repository: Repository): Goal {
   const files = listWantedFiles(context, repository);
+  const line = formatKeyLine(getCredentials(context.passwords, repository));
   const keepFormerKey = (on: string): Command => ({
     on,
     summary: `keep a copy of ${repositoryFiles.config}, if it has another key`,
-    run: ['sh', '-euc', keepFormerKeyProgram, 'keep-key', repositoryFiles.config],
-    input: formatKeyLine(getCredentials(context.passwords, repository)),
+    ...buildGoalCall(keepFormerKeyCall, { file: repositoryFiles.config, line }),
   });
   return {
     id: 'repository/files',
@@ -139,23 +139,16 @@ export function buildStanzaCreatedGoal(context: RegionContext, repository: Repos
   };
 }
 
-// PostgreSQL archives a history file once, perhaps into a former archive. A restore on bare servers needs it.
-const archiveHistoriesProgram = `data=$1; shift
-for file in "$data"/pg_wal/*.history; do [ ! -f "$file" ] || "$@" "$file"; done`;
-
 export function buildArchivingProvedGoal(context: RegionContext, repository: Repository): Goal {
   const proof = buildProofFile(context, repository);
   const listProofs = (on: string): Command[] => [
     {
       on,
       summary: 'archive the history of the timelines',
-      run: asServiceUserArgv(
-        'sh',
-        '-euc',
-        archiveHistoriesProgram,
-        'histories',
-        context.layout.data,
-        ...pgbackrestArgv(repository, 'archive-push'),
+      ...buildGoalCall(
+        archiveHistoriesCall,
+        { data: context.layout.data, push: pgbackrestArgv(repository, 'archive-push') },
+        serviceUser,
       ),
     },
     {

@@ -9,13 +9,14 @@ import {
   listNodeNames,
   writeFileCommand,
 } from '../../bootstrap/plan/goals/nodes.ts';
-import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
 import { hashText } from '../../lib/host/files/transfer.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { ownArchiveMarkFile } from '../archive/records.ts';
 import { voterUnitName } from '../rules/host-files.ts';
 import { listWitnessNodes, type Installation, type PairContext } from './context.ts';
 import { getMember, mergeSiteAndWitnessFacts, listPrimaries, type PairFacts } from './facts.ts';
+import { archiveFolderCall } from './node-steps.ts';
+import { buildGoalCall } from '../../lib/host/node-calls/call.ts';
 
 export function buildExecutablesGoal(context: PairContext): Goal<PairFacts> {
   const { spec } = context;
@@ -28,13 +29,6 @@ export function buildExecutablesGoal(context: PairContext): Goal<PairFacts> {
     commands: (facts) => commands(mergeSiteAndWitnessFacts(facts)),
   };
 }
-
-/**
- * Creates the archive's directory `$1`, unless the file `$3` shows that the site has had an archive before. In that
- * case a mount is probably missing, and the next mount would hide any WAL in a new local directory.
- */
-const archiveFolderScript = `if [ -e "$3" ]; then echo "this site has had an archive in $1: mount it, or remove $3" >&2; exit 1; fi
-make_directory "$1" "$2" 0700`;
 
 export function buildArchiveFolderGoals(context: PairContext): Goal<PairFacts>[] {
   const { archive } = context.config;
@@ -51,7 +45,7 @@ export function buildArchiveFolderGoals(context: PairContext): Goal<PairFacts>[]
         listOpen(facts).map((on) => ({
           on,
           summary: `create ${write}, if it is missing`,
-          run: rootScriptArgv(archiveFolderScript, ['archive', write, serviceUser, ownArchiveMarkFile]),
+          ...buildGoalCall(archiveFolderCall, { directory: write, mark: ownArchiveMarkFile }),
         })),
     },
   ];

@@ -9,7 +9,8 @@ import type { Exec } from '../../lib/host/processes/exec.ts';
 import { executablePath } from '../../meta/executable-path.ts';
 import { configFile } from '../config/site-name.ts';
 import { ownStatusVariable, rewindMarkFile, stateFile, witnessFile } from '../paths.ts';
-import { installationRecordPath, siteKeyComment, siteKeyPath } from './paths.ts';
+import { isOwnKeyLine } from './login-key.ts';
+import { installationRecordPath, siteKeyPath } from './paths.ts';
 
 const siteAnswerSchema = z.object({
   /** The output of `cfha sites status --json`. */
@@ -44,7 +45,7 @@ async function listAuthorizedKeys(exec: Exec, login: string): Promise<string[]> 
   if (user === undefined) return [];
   const argv = ['timeout', '20', 'head', '-c', '16M', '--', `${user.home}/.ssh/authorized_keys`] as const;
   const { stdout } = await execAs(user, exec)({ argv });
-  return stdout.split('\n').filter((line) => new RegExp(`\\s${siteKeyComment}\\s*$`).test(line));
+  return stdout.split('\n').filter(isOwnKeyLine);
 }
 
 async function readSite(exec: Exec, login: string): Promise<z.infer<typeof siteAnswerSchema>> {

@@ -1,11 +1,9 @@
 // The goals (desired states) of `cfha sites bootstrap` that start the primary, and make the other site stream from it.
 // No goal promotes, stops or rewinds a server.
-import { serviceUser } from '../../bootstrap/files/data-directory.ts';
 import { executablePath } from '../../region/inventory/paths.ts';
 import type { Command, Goal } from '../../bootstrap/plan/goal.ts';
 import { listProblemsOnNodes, listNodeNames } from '../../bootstrap/plan/goals/nodes.ts';
 import { describePendingSettings } from '../../bootstrap/plan/goals/server.ts';
-import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
 import { siteNames } from '../config/site-name.ts';
 import { lockFile } from '../paths.ts';
 import { startsThroughCheck } from '../rules/host-files.ts';
@@ -13,6 +11,8 @@ import type { PairContext } from './context.ts';
 import { getMember, lacksData, listPrimaries, type PairFacts } from './facts.ts';
 import { serviceUnit } from './paths.ts';
 import { warnOfRejoin } from '../rules/loss/rejoin-warning.ts';
+import { buildGoalCall } from '../../lib/host/node-calls/call.ts';
+import { cloneSiteCall } from './node-steps.ts';
 
 /**
  * How long a goal waits for the sites' roles. A new witness grants no vote for up to 30 s, and `cfha sites watch`
@@ -56,12 +56,6 @@ export function buildPrimaryRunningGoal({ config: { first, second, witnesses } }
   };
 }
 
-// `cfha sites rejoin` takes a base backup if the site has no data. The same command would rewind existing data, so this
-// script first checks again that there are none.
-const cloneScript = `make_directory "\${1%/*}" "$2" 0755
-if as_user "$2" test -e "$1/PG_VERSION"; then echo "$1 has data now" >&2; exit 1; fi
-exec "$3" sites rejoin --yes`;
-
 export function buildStandbyClonedGoal(context: PairContext): Goal<PairFacts> {
   const { data } = context.layout;
   // The first site of a new pair gets its data from the goal `postgres/initialised`.
@@ -77,7 +71,7 @@ export function buildStandbyClonedGoal(context: PairContext): Goal<PairFacts> {
       listEmpty(facts).map((on) => ({
         on,
         summary: 'take a base backup of the other site, verify it, and stream',
-        run: rootScriptArgv(cloneScript, ['rejoin', data, serviceUser, executablePath]),
+        ...buildGoalCall(cloneSiteCall, { data }),
       })),
   };
 }

@@ -2,35 +2,12 @@
 // switchover needs this login. The key has a forced command, so it gives no shell (sites/login/answer.ts).
 import { executablePath } from '../../region/inventory/paths.ts';
 import type { Command, Goal } from '../../bootstrap/plan/goal.ts';
-import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
-import { editFileFunctions } from '../../lib/host/system-files/foreign-file.ts';
+import { buildGoalCall } from '../../lib/host/node-calls/call.ts';
 import { findOtherSite, siteNames, type SiteName } from '../config/site-name.ts';
 import type { PairContext } from './context.ts';
 import { getMember, type PairFacts } from './facts.ts';
-import { siteKeyComment, siteKeyPath } from './paths.ts';
-
-const ownLinePattern = `[[:space:]]${siteKeyComment}[[:space:]]*$`;
-const findHomeCommand = 'getent passwd "$login" | cut -d : -f 6';
-
-// OpenSSH refuses Ed25519 in FIPS mode. A key of that type from an earlier version stays in use.
-const createKeyProgram = `make_directory "\${1%/*}" root 0755
-[ -e "$1" ] || ssh-keygen -q -t ecdsa -b 384 -N '' -f "$1" </dev/null
-ssh-keygen -y -f "$1" >"$1.pub"`;
-
-// Runs as the user who logs in. The other lines of authorized_keys stay. cfha's line comes first, because sshd takes
-// the first line that fits. The word `restricted` makes the bootstrap of a version without the forced command replace
-// the line.
-const authorizeProgram = `${editFileFunctions}umask 077
-file=$1/.ssh/authorized_keys
-mkdir -p -- "$1/.ssh"
-[ -e "$file" ] || : >>"$file"
-read -r type key _
-printf '%s %s\\n' "$type" "$key" | grep -Eqx '(ecdsa-sha2-nistp384|ssh-ed25519) [A-Za-z0-9+/=]+' || { echo 'the other site has sent no valid key' >&2; exit 1; }
-put_key_first() { printf '%s %s %s restricted ${siteKeyComment}\\n' "$1" "$type" "$key"; sed '/${ownLinePattern}/d'; }
-edit_file "$file" put_key_first "$2"`;
-
-const asLoginUserProgram = `login=$1
-feed_user "$login" sh -euc "$3" authorize "$(${findHomeCommand})" "$2"`;
+import { authorizeSiteKeyCall, createSiteKeyCall } from './login-key.ts';
+import { siteKeyPath } from './paths.ts';
 
 /**
  * Returns the options of authorized_keys that leave a key only `cfha sites answer`. sudo would drop the variable, so it
@@ -60,13 +37,14 @@ export function buildSiteLoginGoals({ keys }: PairContext): Goal<PairFacts>[] {
     const { host, address } = keys[site];
     // shellcheck disable=all -- options of authorized_keys
     const options = `${restriction},from="${address}"`;
+    const authorize = (publicKey: string) => buildGoalCall(authorizeSiteKeyCall, { options, publicKey }, keys.ssh.user);
     return [
-      { on: host, summary: `create ${siteKeyPath}`, run: rootScriptArgv(createKeyProgram, ['keygen', siteKeyPath]) },
+      { on: host, summary: `create ${siteKeyPath}`, ...buildGoalCall(createSiteKeyCall, {}) },
       {
         on: keys[findOtherSite(site)].host,
         summary: `let ${host} log in as ${keys.ssh.user}`,
-        run: rootScriptArgv(asLoginUserProgram, ['login', keys.ssh.user, options, authorizeProgram]),
-        inputFrom: { on: host, run: ['cat', `${siteKeyPath}.pub`] },
+        run: authorize('').run,
+        inputFrom: { on: host, run: ['cat', `${siteKeyPath}.pub`], toInput: ({ stdout }) => authorize(stdout).input },
       },
     ];
   };

@@ -4,13 +4,13 @@ import { findNode, isStreaming, type View } from '../../lib/pacemaker/cib/region
 import { getReplayDelaySeconds } from '../../lib/pacemaker/node-roles.ts';
 import { isDisabled, isStoppedByCommand } from '../../lib/pacemaker/stop-record.ts';
 import { expectNoNodeChange } from '../membership.ts';
-import { scriptArgv, waitUntil } from '../region.ts';
+import { runOn, waitUntil } from '../region.ts';
 import { planWithoutAbsentNodes, type Confirmation } from './absent-nodes.ts';
 import { choosePrimary, type Choice } from './choice.ts';
 import { failIf, type AddResult, type ReachedRegion, type Step, type StepPlan } from './plan.ts';
 import { expectCommit, locateServer } from './server.ts';
 import { describeProgress, findServingNode, listActiveNodes, listCandidates, startPrimary } from './start-primary.ts';
-import { runOnAll, surveyRegion, surveySupportedRegion } from './survey.ts';
+import { deviceUnit, readDeviceUnit, runOnAll, surveyRegion, surveySupportedRegion } from './survey.ts';
 
 type StartOptions = Confirmation &
   Pick<Terminal, 'stopping' | 'runUninterrupted'> & { readonly acceptLoss: string | undefined };
@@ -72,12 +72,15 @@ function listWarnings({ proven, forced, loss }: Choice, absent: readonly string[
   ];
 }
 
-const startCorosyncScript = `systemctl start corosync
-if systemctl --quiet is-enabled corosync-qdevice 2>/dev/null; then systemctl start corosync-qdevice; fi`;
+async function startCorosync(region: ReachedRegion, node: string): Promise<void> {
+  await runOn(region, node, ['systemctl', 'start', 'corosync']);
+  if ((await readDeviceUnit(region, node, 'UnitFileState')).startsWith('enabled'))
+    await runOn(region, node, ['systemctl', 'start', deviceUnit]);
+}
 
 /** All nodes join Corosync first, because Pacemaker fences a node that it misses at its start. */
 async function startCluster(region: ReachedRegion): Promise<void> {
-  await runOnAll(region, scriptArgv(startCorosyncScript));
+  await Promise.all(region.present.map((node) => startCorosync(region, node)));
   await runOnAll(region, ['systemctl', 'start', 'pacemaker']);
   await waitUntil(region, `${region.present.join(', ')} are members of one cluster`, async () => {
     const { view } = await surveyRegion(region);

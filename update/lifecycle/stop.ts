@@ -18,12 +18,14 @@ import { findUnloggedLossOnHost } from '../../lib/postgres/server/unlogged.ts';
 import { awaitsFencing } from '../../status/judge/fencing/failed-fencing.ts';
 import { isUnmanaged } from '../cluster-steps.ts';
 import { expectNoNodeChange } from '../membership.ts';
-import { listNodes, runOn, scriptArgv, waitUntil } from '../region.ts';
+import { listNodes, runOn, waitUntil } from '../region.ts';
 import { failIf, type AddResult, type Planner, type ReachedRegion, type Step } from './plan.ts';
 import { listCompleteNodes, locateServer, type Server } from './server.ts';
 import {
   describeSilence,
   findLastPrimary,
+  deviceUnit,
+  readDeviceUnit,
   runOnAll,
   surveyRegion,
   surveySupportedRegion,
@@ -170,8 +172,11 @@ async function hasSavedStop(region: ReachedRegion): Promise<boolean> {
   return isStoppedByCommand(view) && saved.every(isSavedAsStopped);
 }
 
-const stopCorosyncScript = `if systemctl --quiet is-active corosync-qdevice; then systemctl stop corosync-qdevice; fi
-systemctl stop corosync`;
+async function stopCorosync(region: ReachedRegion, node: string): Promise<void> {
+  if ((await readDeviceUnit(region, node, 'ActiveState')) === 'active')
+    await runOn(region, node, ['systemctl', 'stop', deviceUnit]);
+  await runOn(region, node, ['systemctl', 'stop', 'corosync']);
+}
 
 /**
  * As in pcs, Corosync keeps the quorum until Pacemaker has ended on all nodes. Otherwise a watchdog would reset the
@@ -179,5 +184,5 @@ systemctl stop corosync`;
  */
 async function stopCluster(region: ReachedRegion): Promise<void> {
   await runOnAll(region, ['systemctl', 'stop', 'pacemaker']);
-  await runOnAll(region, scriptArgv(stopCorosyncScript));
+  await Promise.all(region.present.map((node) => stopCorosync(region, node)));
 }

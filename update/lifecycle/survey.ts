@@ -1,8 +1,9 @@
 // Reads the state of a region whose cluster may be stopped, and whose nodes may be off.
-import { procedureFileScripts } from '../../bootstrap/procedure/record.ts';
+import { readRecordArgv } from '../../bootstrap/procedure/record-file.ts';
 import { removalFile, removalSchema, type Removal } from '../../bootstrap/procedure/removal-record.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { findLastLine, type Hosts } from '../../lib/host/hosts.ts';
+import type { NodeCall } from '../../lib/host/node-calls/call.ts';
 import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
 import { parseJson } from '../../lib/json.ts';
 import { descendants } from '../../lib/pacemaker/cib/element.ts';
@@ -13,7 +14,7 @@ import { readSavedCibArgv } from '../../lib/pacemaker/stop-record.ts';
 import { isOwnAgent, isPostgresAgent } from '../../meta/agent-names.ts';
 import { readAgentParameters } from '../../status/facts/agent-parameters.ts';
 import { expectSameNodes } from '../membership.ts';
-import { expectKnownVersion, listNodes, runOn, scriptArgv } from '../region.ts';
+import { callOn, expectKnownVersion, listNodes, runOn } from '../region.ts';
 import { failIf, type ReachedRegion } from './plan.ts';
 
 /** The CIB of the node `on`. Unless it `isLive`, it comes from the disk, and shows all nodes as offline. */
@@ -35,6 +36,20 @@ export const describeSilence = ({ silent }: ReachedRegion): string =>
 export function runOnAll(region: ReachedRegion, argv: Argv): Promise<readonly string[]> {
   return Promise.all(region.present.map((node) => runOn(region, node, argv)));
 }
+
+export function callOnAll<Request, Answer>(
+  region: ReachedRegion,
+  call: NodeCall<Request, Answer>,
+  request: NoInfer<Request>,
+): Promise<readonly Answer[]> {
+  return Promise.all(region.present.map((node) => callOn(region, node, call, request)));
+}
+
+export const deviceUnit = 'corosync-qdevice';
+
+/** Returns a property of the quorum device's unit, which need not be installed. */
+export const readDeviceUnit = (region: ReachedRegion, node: string, property: string): Promise<string> =>
+  runOn(region, node, ['systemctl', 'show', '--value', `--property=${property}`, deviceUnit]);
 
 async function readNodeCib(region: ReachedRegion, on: string): Promise<readonly NodeCib[]> {
   const live = await region.hosts.run(on, { argv: queryCibArgv, timeoutMs: 120_000 });
@@ -104,7 +119,7 @@ export function findLastPrimary(view: View, nodes: readonly string[]): string | 
 
 /** Returns the record of an unfinished `cfha remove`. */
 export async function readRemoval(region: ReachedRegion): Promise<Removal | undefined> {
-  const text = (await runOnAll(region, scriptArgv(procedureFileScripts.read, removalFile))).find(Boolean);
+  const text = (await runOnAll(region, readRecordArgv(removalFile))).find(Boolean);
   if (text === undefined) return undefined;
   const { data } = removalSchema.safeParse(parseJson(text));
   failIf(

@@ -13,8 +13,16 @@ import { listAgentParameters } from '../../../region/file/schema.ts';
 import { findByName, includesNode, isChanging, isPresent } from '../change.ts';
 import { listDeviceRemovals } from './fencing.ts';
 import { buildNodeListGoal, readNodeList } from './node-list.ts';
-import { buildRetiredGoal, stopClusterScript } from './retirement.ts';
-import { buildBannedGoal, lackUnless, readDataStatus, uninterruptedArgv, type StepContext } from './step.ts';
+import { stopClusterCall } from '../retirement.ts';
+import { buildRetiredGoal } from './retirement.ts';
+import {
+  buildBannedGoal,
+  buildUninterruptedCall,
+  lackUnless,
+  readDataStatus,
+  uninterruptedArgv,
+  type StepContext,
+} from './step.ts';
 import { findSlotName, listHandoverGoals, mayBeAwaited } from './handover.ts';
 import { listPurgeCommands } from './purge.ts';
 
@@ -74,7 +82,7 @@ function buildDownGoal({ node }: StepContext, isRemoved: boolean): Goal {
             {
               on: node,
               summary: 'stop the cluster on this node',
-              run: uninterruptedArgv('sh', '-euc', stopClusterScript),
+              ...buildUninterruptedCall(stopClusterCall, {}),
             },
           ],
   };

@@ -1,4 +1,5 @@
 // What the goals of a joining node and those of a leaving node share.
+import { buildGoalCall, type NodeCall } from '../../../lib/host/node-calls/call.ts';
 import type { Argv } from '../../../lib/host/processes/exec.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { beginNodeChangeArgv } from '../../../lib/pacemaker/node-change.ts';
@@ -6,7 +7,7 @@ import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import { attributes } from '../../../meta/attributes.ts';
 import type { RegionContext } from '../../context.ts';
 import { findClusterFacts, type Facts } from '../../look/facts.ts';
-import type { Goal } from '../../plan/goal.ts';
+import type { Command, Goal } from '../../plan/goal.ts';
 import { buildRegionHealthyGoal } from '../../plan/goals/region.ts';
 import { isChanging, type NodeChange } from '../change.ts';
 import { findReaderProblems } from '../../plan/reader-health.ts';
@@ -48,6 +49,15 @@ export const uninterruptedArgv = (...argv: Argv): Argv => [
   'uninterrupted',
   ...argv,
 ];
+
+/** Like `uninterruptedArgv`, for a node call, which outlives its connection by itself. */
+export function buildUninterruptedCall<Request, Answer>(
+  call: NodeCall<Request, Answer>,
+  request: NoInfer<Request>,
+): Pick<Command, 'run' | 'input'> {
+  const { run, input } = buildGoalCall(call, request);
+  return { run: ['setsid', '--wait', ...run], input };
+}
 
 export function readDataStatus({ spec }: RegionContext, facts: Facts, name: string): string {
   const node = findValueForNode(findClusterFacts(facts)?.status.nodes, name);

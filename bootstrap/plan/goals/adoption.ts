@@ -1,6 +1,7 @@
 // Goals of `cfha adopt`: a running cluster that an administrator has built becomes a region. With --release the cluster
 // gets its former configuration back. PostgreSQL is not restarted and its clients stay connected, because
 // `cfha migrate` changes Pacemaker's configuration in maintenance mode.
+import { buildGoalCall } from '../../../lib/host/node-calls/call.ts';
 import type { Argv } from '../../../lib/host/processes/exec.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { writeAttributeArgv } from '../../../lib/pacemaker/attributes.ts';
@@ -12,7 +13,8 @@ import { formatPassfileLine } from '../../../lib/postgres/client/passfile.ts';
 import { includeSettingsCall } from '../../../node/data/settings-files.ts';
 import { attributes } from '../../../meta/attributes.ts';
 import type { RegionContext } from '../../context.ts';
-import { buildSettingsEdit } from '../../files/data-directory.ts';
+import { checkReleaseCall, prependPasswordCall } from '../../files/cluster/adoption.ts';
+import { buildSettingsEdit, serviceUser } from '../../files/data-directory.ts';
 import { adoptionFiles, adoptionFolder, executablePath } from '../../../region/inventory/paths.ts';
 import { findReplicationAddress } from '../../../region/inventory/virtual-ips.ts';
 import { findClusterFacts, findClusterHost, getHostFacts, type Facts } from '../../look/facts.ts';
@@ -22,7 +24,7 @@ import type { CibDifference } from '../cib/difference.ts';
 import type { Command, Goal } from '../goal.ts';
 import { buildDatabasesPresentGoal } from './data/databases.ts';
 import { listProblemsOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
-import { asServiceUserArgv, reloadCommand } from './data/standby-data.ts';
+import { reloadCommand } from './data/standby-data.ts';
 import { isOwnAgent, ownAgent } from '../../../meta/agent-names.ts';
 import { testNewFilesCommand } from '../../files/host-access.ts';
 
@@ -80,16 +82,6 @@ export function buildDataAdoptedGoals(context: RegionContext): Goal[] {
   ];
 }
 
-// Runs as the service user. The first line that matches counts.
-const prependLineProgram = `umask 077
-file=$(readlink -f -- "$HOME/.pgpass")
-IFS= read -r line
-[ -e "$file" ] || : >"$file"
-[ "$(head -n 1 -- "$file")" != "$line" ] || exit 0
-printf '%s\\n' "$line" | cat - "$file" >"$file.cfha-new"
-sync -- "$file.cfha-new"
-mv -- "$file.cfha-new" "$file"`;
-
 /**
  * A running standby keeps its connection string, and --release restores it. If that string has no password, as with
  * `trust`, the standby could not connect again under the region's access rules. libpq then looks into ~/.pgpass, at
@@ -101,14 +93,14 @@ function listDefaultPassfileCommands({ spec, passwords }: RegionContext, facts: 
   if ('password' in options || 'passfile' in options) return [];
   const { port, replication } = spec.postgres;
   const host = found?.attributes['master_ip'] ?? findReplicationAddress(spec);
-  const input = formatPassfileLine({
+  const line = formatPassfileLine({
     host,
     port: String(port),
     user: replication.user,
     password: passwords.replication,
   });
-  const run = asServiceUserArgv('sh', '-euc', prependLineProgram, 'pgpass');
-  return [{ on, summary: 'add the replication password to ~postgres/.pgpass', run, input }];
+  const call = buildGoalCall(prependPasswordCall, { line }, serviceUser);
+  return [{ on, summary: 'add the replication password to ~postgres/.pgpass', ...call }];
 }
 
 const findCurrentAgent = ({ spec }: RegionContext, facts: Facts): string | undefined =>
@@ -165,17 +157,6 @@ export function buildAgentAdoptedGoals(context: RegionContext): Goal[] {
   ];
 }
 
-// Tests whether the changes of `cfha adopt` can be reverted: creates the reverse patch, and applies it to a copy of the
-// present CIB. crm_diff exits with 1 both for a difference and for a patch that cannot be applied. The script therefore
-// accepts exit code 1 only from the call that creates the patch.
-const checkReleaseProgram = `cd "$1" || exit
-pcs cluster cib present.xml
-crm_diff --original adopted.xml --new former.xml --no-version >release.patch || [ "$?" = 1 ]
-crm_diff --original present.xml --patch release.patch >/dev/null || {
-  echo "Pacemaker's configuration has changed too much since cfha adopt. Compare it with $1/former.xml, and change it with pcs" >&2
-  exit 1
-}`;
-
 /** The goal of `cfha adopt --release`: Pacemaker has the configuration that it had before `cfha adopt`. */
 export function buildAgentReleasedGoal(context: RegionContext): Goal {
   const { layout, spec } = context;
@@ -190,13 +171,11 @@ export function buildAgentReleasedGoal(context: RegionContext): Goal {
       writeAttributeArgv({ node, name: attributes.timeline.name(postgresql), lifetime: 'forever', value: undefined }),
     );
   const restoring = [
-    run('check that the former configuration can be restored', [
-      'sh',
-      '-euc',
-      checkReleaseProgram,
-      'check',
-      adoptionFolder,
-    ]),
+    {
+      on: layout.first.name,
+      summary: 'check that the former configuration can be restored',
+      ...buildGoalCall(checkReleaseCall, {}),
+    },
     run('push the former configuration in maintenance mode', [
       executablePath,
       'migrate',

@@ -1,8 +1,10 @@
 // Goals for a new machine that replaces a lost node (--replace). The machine gets its base backup first, so it is never
 // a cluster member without data. The node is not removed from the cluster and added again: that would change the
 // quorum, and delete the node's permanent attributes.
+import { buildGoalCall, parseCallAnswer } from '../../../lib/host/node-calls/call.ts';
 import * as pcs from '../../../lib/pacemaker/pcs.ts';
 import type { RegionContext } from '../../context.ts';
+import { readClusterFileCall, removeCibCall, writeClusterFileCall } from '../../files/cluster/cluster-files.ts';
 import { getHostFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
 import { isRegionCluster, listHaclusterLoginCommands } from './cluster.ts';
@@ -43,32 +45,24 @@ const quorumDeviceFiles = ['cert9.db', 'key4.db', 'pkcs11.txt', 'pwdfile.txt'].m
 ]);
 const corosyncConf: ClusterFile = ['/etc/corosync/corosync.conf', 'root:root', '0644'];
 
-// A cluster that was built by hand may have no authkey files. If a file is missing, the script prints nothing, and the
-// new machine gets no such file.
-const printFileScript = '[ ! -e "$1" ] || base64 -- "$1"';
-const receiveFileScript = `text=$(cat); [ -n "$text" ] || exit 0
-mkdir -p -- "\${1%/*}"; umask 077; rm -f -- "$1.cfha-new"
-printf '%s\\n' "$text" | base64 -d >"$1.cfha-new"
-chown -h -- "$2" "$1.cfha-new"; chmod -- "$3" "$1.cfha-new"; sync -- "$1.cfha-new"; mv -fT -- "$1.cfha-new" "$1"`;
-
-// When a node joins, Pacemaker uses the CIB with the higher version. The new machine's CIB from the distribution's
-// default cluster is removed, so that it cannot replace the region's CIB.
-const removeCibScript =
-  'systemctl stop pacemaker corosync; runuser -u hacluster -- find /var/lib/pacemaker/cib -maxdepth 1 -type f -delete';
-
 export function removeCibCommand(on: string): Command {
-  return { on, summary: 'remove an earlier CIB', run: ['env', '-C', '/', 'sh', '-euc', removeCibScript] };
+  return { on, summary: 'remove an earlier CIB', ...buildGoalCall(removeCibCall, {}) };
 }
 
 export function copyClusterFileCommand(
-  file: ClusterFile,
+  [path, owner, mode]: ClusterFile,
   { from, to }: Readonly<Record<'from' | 'to', string>>,
 ): Command {
+  const write = (content: string) => buildGoalCall(writeClusterFileCall, { path, owner, mode, content });
   return {
     on: to,
-    summary: `copy ${file[0]} from ${from}`,
-    run: ['sh', '-euc', receiveFileScript, 'receive', ...file],
-    inputFrom: { on: from, run: ['sh', '-euc', printFileScript, 'print', file[0]] },
+    summary: `copy ${path} from ${from}`,
+    run: write('').run,
+    inputFrom: {
+      on: from,
+      ...buildGoalCall(readClusterFileCall, { path }),
+      toInput: (result) => write(parseCallAnswer(readClusterFileCall, result)).input,
+    },
   };
 }
 

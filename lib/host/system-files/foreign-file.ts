@@ -8,33 +8,6 @@ import { formatErrorMessage } from '../system-error.ts';
 import { OperationalError, programPath } from '../processes/exec.ts';
 
 /**
- * Shell functions for a script with `set -e`. Owner, mode, ACL and SELinux label of the file stay, and a link to it
- * remains a link.
- *
- * - `edit_file FILE COMMAND …`: replaces the file by the output of the command, which gets the old bytes as its input.
- *   The command can test its output, which is in the file `$draft`. If the command fails, the file stays. The
- *   replacement is atomic, unless the file is a mount point, as /etc/hosts is in a container.
- * - `append_line FILE LINE`: adds a line, after it has ended a last line that has no newline. A missing file is
- *   created.
- */
-export const editFileFunctions = String.raw`edit_file() (
-  edited=$(readlink -f -- "$1"); shift
-  [ -f "$edited" ] || { echo "$edited is not a regular file" >&2; exit 1; }
-  draft=$edited.cfha-new~
-  trap 'rm -f -- "$draft"' EXIT
-  rm -f -- "$draft"; umask 077
-  "$@" <"$edited" >"$draft"
-  cp --attributes-only --preserve=all --no-preserve=timestamps -- "$edited" "$draft"
-  sync -- "$draft"
-  if findmnt --mountpoint "$edited" >/dev/null; then cat -- "$draft" >"$edited"; else mv -fT -- "$draft" "$edited"; fi
-)
-append_line() {
-  [ -e "$1" ] || : >>"$1"
-  edit_file "$1" env LC_ALL=C line="$2" awk '{ print } END { print ENVIRON["line"] }'
-}
-`;
-
-/**
  * Changes a file of root's on this host, atomically unless it is a mount point. Owner, mode, ACL and SELinux label
  * stay, and a link remains a link; `rewriteFile` loses the label, without which cron ignores a table. `change` gets one
  * character for each byte. `test` gets the path of the new content, and throws to keep the old one.

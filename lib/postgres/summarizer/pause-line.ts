@@ -11,7 +11,7 @@ const pausedValue = 'oFF';
 /** For the rows of pg_file_settings: false for a pause, which is no setting of an administrator. */
 export const isNoPauseSql = `(name, setting) IS DISTINCT FROM ('summarize_wal', '${pausedValue}')`;
 
-/** For JavaScript and for `grep -E`. */
+/** Also a regular expression. */
 export const pauseLinePattern = `summarize_wal = '${pausedValue}'`;
 
 /** `newest`: the newest segment of pg_wal. After a failure, the summarizer gets none of that WAL again. */

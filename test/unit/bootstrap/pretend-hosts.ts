@@ -257,7 +257,7 @@ export class PretendHosts implements SideEffects {
       for (const unit of units) this.unit(host, unit, words.includes('--now') ? `${verb} --now` : verb);
       return undefined;
     },
-    'link-timers': ({ host, args }) => void (host.corosync &&= withLinkTimers(host.corosync, args)),
+    'link-options': ({ host, sent }) => void (host.corosync &&= withLinkTimers(host.corosync, sent)),
     debian: ({ host }) => void (host.corosync = undefined),
     ...storageEffects,
     cfha: ({ host, args }) => {

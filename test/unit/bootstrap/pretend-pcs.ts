@@ -3,6 +3,7 @@ import type { CorosyncFacts } from '../../../bootstrap/look/facts.ts';
 import type { Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
 import type { Values } from '../../../lib/pacemaker/cib/element.ts';
 import { parametersUnknownToPgsql } from '../../../meta/parameters.ts';
+import { linkOptionsCall } from '../../../bootstrap/files/cluster/link-options.ts';
 
 export const pairs = (words: readonly string[]): Values =>
   Object.fromEntries(
@@ -35,9 +36,9 @@ export function withTotem({ token, consensus, ...before }: CorosyncFacts, words:
   };
 }
 
-export function withLinkTimers(before: CorosyncFacts, [count, options = '']: readonly string[]): CorosyncFacts {
-  const timers = pairs(options.split(' '));
-  return { ...before, links: count === '2' ? { 0: timers, 1: timers } : { 0: timers } };
+export function withLinkTimers(before: CorosyncFacts, input: string): CorosyncFacts {
+  const { links, options } = linkOptionsCall.request.parse((JSON.parse(input) as { request: unknown }).request);
+  return { ...before, links: links === 2 ? { 0: options, 1: options } : { 0: options } };
 }
 
 /** What pcs makes of a command in a configuration file. */

@@ -1,6 +1,7 @@
 // A region of two nodes as plain data, which answers the commands of a procedure. `events` lists what an administrator
 // would notice.
-import { procedureFileScripts } from '../../../bootstrap/procedure/record.ts';
+import { procedureFile } from '../../../bootstrap/procedure/record.ts';
+import { writeRecordCall } from '../../../bootstrap/procedure/record-file.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
 import { planProcedure, type ProcedureRequest } from '../../../update/plan.ts';
 import { runRemainingSteps } from '../../../update/procedure.ts';
@@ -19,8 +20,14 @@ export const dataAnswers = new Map<string, unknown>([
   ['measure-data', []],
   ['run-in-subscriber', ''],
   ['has-directory', true],
+  ['paths-exist', [false]],
+  ['node-files', null],
+  ...['write-record', 'use-backup-settings', 'discard-failed-restore'].map((name) => [name, undefined] as const),
   ...['swap-region-data', 'upgrade-files', 'settle-upgrade', 'require-room'].map((name) => [name, undefined] as const),
 ]);
+
+export const parseWrittenRecord = (input: string): string =>
+  writeRecordCall.request.parse((JSON.parse(input) as { request: unknown }).request).text;
 
 type Command = Readonly<{ node: string; argv: readonly string[]; text: string }>;
 
@@ -93,9 +100,8 @@ export class PretendRegion {
   }
 
   private accessRecord({ argv }: Command): string | undefined {
-    if (argv.includes(procedureFileScripts.write)) return (this.record = argv.at(-1) ?? '');
-    if (argv.includes(procedureFileScripts.remove)) return (this.record = '');
-    return argv.includes(procedureFileScripts.read) ? this.record : undefined;
+    if (argv.at(-1) !== procedureFile) return undefined;
+    return argv[0] === 'rm' ? (this.record = '') : this.record;
   }
 
   private changeCluster({ node, text }: Command): string | undefined {
@@ -129,7 +135,12 @@ export class PretendRegion {
     if (input.includes('"depth":"catalog"')) this.notice(`upgrade ${node}`);
     if (input.includes('"step":"removeNext"')) this.copies.delete(node);
     if (input.includes('"step":"check"') && this.copies.has(node)) throw new Error('the copy exists');
-    return JSON.stringify({ answer: dataAnswers.get(name) });
+    return JSON.stringify({ answer: this.accessFiles(node, name, input) ?? dataAnswers.get(name) });
+  }
+
+  private accessFiles(node: string, name: string, input: string): unknown {
+    if (name === 'write-record') this.record = parseWrittenRecord(input);
+    return name === 'paths-exist' ? [input.includes(`${data}.cfha-next`) && this.copies.has(node)] : undefined;
   }
 
   private read({ node, argv, text }: Command): string {
@@ -138,7 +149,6 @@ export class PretendRegion {
       ['sh -s', `server 17 17.5 /bin17\nend\n`],
       [`head -c 3 ${data}/PG_VERSION`, '15'],
       ['restore --', JSON.stringify({ backup: 'B', bytes: 1, tablespaces: [] })],
-      [`echo yes update ${data}.cfha-next`, this.copies.has(node) ? 'yes' : ''],
       [`/pg_controldata`, this.formatControlData(node, text)],
       ['from pg_prepared_xacts', this.prepared],
       ['/pg_twophase', `${this.staleFiles}${this.prepared}`],

@@ -4,11 +4,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { findUnfinishedProcedure, lockIdleNodes } from '../../../bootstrap/procedure/guard.ts';
-import { procedureFileScripts } from '../../../bootstrap/procedure/record.ts';
+import { procedureFile } from '../../../bootstrap/procedure/record.ts';
 import type { Connections } from '../../../lib/host/connections.ts';
 import { planProcedure, type ProcedureRequest } from '../../../update/plan.ts';
 import { listRemainingSteps, runRemainingSteps } from '../../../update/procedure.ts';
-import { dataAnswers } from './pretend-region.ts';
+import { dataAnswers, parseWrittenRecord } from './pretend-region.ts';
 import { aFile, aSpec } from '../bootstrap/pretend-hosts.ts';
 import { accept, earlyRollback, major, majorRollback, restore, restoreRollback, rolling } from './recorded-steps.ts';
 import type { RecordedSteps } from './recorded-steps.ts';
@@ -34,17 +34,16 @@ const outputs = [
 /** A running region whose nodes have these records. For `pg_ctl status`, no server runs. */
 function aRegion(files: Record<string, string>, cluster = cib) {
   const answers = [...outputs, ['cibadmin', cluster]] as const;
-  const answer = (node: string, argv: readonly string[]): string => {
-    if (argv.includes(procedureFileScripts.read)) return files[node] ?? '';
-    if (argv.includes(procedureFileScripts.write)) files[node] = argv.at(-1) ?? '';
-    if (argv.includes(procedureFileScripts.remove)) files[node] = '';
+  const answer = (node: string, argv: readonly string[], input: string): string => {
+    if (argv.includes('write-record')) files[node] = parseWrittenRecord(input);
+    if (argv.at(-1) === procedureFile) return argv[0] === 'rm' ? (files[node] = '') : (files[node] ?? '');
     return answers.find(([word]) => argv.some((one) => one.endsWith(word)))?.[1] ?? '';
   };
   const locks = new Set<string>();
   const hosts: Connections = {
     names: ['db1', 'db2'],
-    run: (node, { argv }) =>
-      Promise.resolve({ code: argv.includes('status') ? 3 : 0, stdout: answer(node, argv), stderr: '' }),
+    run: (node, { argv, input = '' }) =>
+      Promise.resolve({ code: argv.includes('status') ? 3 : 0, stdout: answer(node, argv, input), stderr: '' }),
     hold: (node) => {
       locks.add(node);
       return Promise.resolve({

@@ -6,12 +6,13 @@ import type { Primitive } from '../../../lib/pacemaker/cib/sections.ts';
 import { formatNodeSlotName } from '../../../lib/pacemaker/node-name.ts';
 import { findPackaging } from '../../../lib/postgres/packagings.ts';
 import { readAgentParameters } from '../../../status/facts/agent-parameters.ts';
-import { runAsPostgres, runOn, scriptArgv } from '../../region.ts';
+import { callOn, runAsPostgres, runOn } from '../../region.ts';
 import { failIf, type ReachedRegion } from '../plan.ts';
 import type { Server } from '../server.ts';
 import { listPrimitives, runOnAll, type Survey } from '../survey.ts';
 import { readSetting } from './settings.ts';
 import { findServiceName } from './units.ts';
+import { existCall } from '../../../node/facts/paths.ts';
 
 const isAddress = ({ agent }: Primitive): boolean => agent === 'ocf:heartbeat:IPaddr2';
 
@@ -69,9 +70,6 @@ async function expectNoOtherUse(region: ReachedRegion, survey: Survey): Promise<
   );
 }
 
-const firstFreeNameScript =
-  'folder=$1; shift; for name; do [ -e "$folder/$name/postgresql.conf" ] || { echo "$name"; break; }; done';
-
 async function chooseInstance(
   region: ReachedRegion,
   { primary, data, bindir, version, config }: Server & Pick<Removal, 'version' | 'config'>,
@@ -88,10 +86,16 @@ async function chooseInstance(
   const folder = `/etc/postgresql/${version}`;
   // In the name of Debian's unit, a hyphen stands for a slash.
   const names = ['main', region.spec.region.replaceAll(/\W/g, '_')];
-  const name =
-    new RegExp(`^${folder}/(\\w+)/postgresql\\.conf$`).exec(config)?.[1] ??
-    (await runOn(region, primary, scriptArgv(firstFreeNameScript, folder, ...names)));
-  failIf(name === '', `${folder} on ${primary} has other instances with the names ${names.join(' and ')}`);
+  const own = new RegExp(`^${folder}/(\\w+)/postgresql\\.conf$`).exec(config)?.[1];
+  if (own !== undefined) return own;
+  const taken = await callOn(
+    region,
+    primary,
+    existCall,
+    names.map((one) => `${folder}/${one}/postgresql.conf`),
+  );
+  const name = names.find((_, n) => taken[n] === false);
+  failIf(name === undefined, `${folder} on ${primary} has other instances with the names ${names.join(' and ')}`);
   return name;
 }
 

@@ -1,11 +1,10 @@
 // cfha remove: stops the region, takes the cluster and cfha away, and starts the primary as a plain PostgreSQL.
-import { procedureFileScripts } from '../../../bootstrap/procedure/record.ts';
+import { writeRecordCall } from '../../../bootstrap/procedure/record-file.ts';
 import { removalFile, type Removal } from '../../../bootstrap/procedure/removal-record.ts';
 import { readProcedure } from '../../procedure.ts';
-import { scriptArgv } from '../../region.ts';
 import { failIf, type Planner, type ReachedRegion, type Step, type StepPlan } from '../plan.ts';
 import { planShutdown } from '../stop.ts';
-import { describeSilence, findNewestCib, readRemoval, runOnAll, surveySupportedRegion } from '../survey.ts';
+import { callOnAll, describeSilence, findNewestCib, readRemoval, surveySupportedRegion } from '../survey.ts';
 import { removeCfha, removeCluster } from './cleanup.ts';
 import { describeRemoval } from './description.ts';
 import { provePlainServer } from './proof.ts';
@@ -43,7 +42,7 @@ function buildPlan(region: ReachedRegion, removal: Removal, shutdown: Pick<StepP
     ...shutdown.steps,
     {
       says: 'record the removal on all nodes: from here on, there is no way back',
-      run: () => runOnAll(region, scriptArgv(procedureFileScripts.write, removalFile, JSON.stringify(removal))),
+      run: () => callOnAll(region, writeRecordCall, { file: removalFile, text: JSON.stringify(removal) }),
     },
     { says: 'remove the cluster, and cfha’s services, timers and firewall rules', run: () => removeCluster(region) },
     {

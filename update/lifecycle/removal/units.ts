@@ -1,13 +1,17 @@
 // Starts the former primary under the distribution's own unit, with the clients' addresses.
+import { globSync } from 'node:fs';
+import * as z from 'zod';
 import type { Removal } from '../../../bootstrap/procedure/removal-record.ts';
 import { writeFileArgv } from '../../../lib/host/files/transfer.ts';
 import { findLastLine } from '../../../lib/host/hosts.ts';
+import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
+import { runChecked } from '../../../lib/host/processes/checked.ts';
 import { unitFilePath } from '../../../lib/host/processes/systemd.ts';
 import { formatUnit, startAtBoot } from '../../../lib/host/system-files/unit-text.ts';
 import type { Storage } from '../../../lib/postgres/data/layout.ts';
 import { findPackaging } from '../../../lib/postgres/packagings.ts';
 import { quoteConfigValue } from '../../../lib/postgres/settings/config-text.ts';
-import { readNodeLayout, runOn, scriptArgv, type ConnectedRegion } from '../../region.ts';
+import { callOn, readNodeLayout, type ConnectedRegion } from '../../region.ts';
 import { failIf } from '../plan.ts';
 import { readSetting } from './settings.ts';
 
@@ -78,12 +82,20 @@ external_pid_file = '/var/run/postgresql/${version}-${instance}.pid'
   ].filter(({ path }) => path !== config);
 }
 
-// Debian's postgresql.service starts all instances, so it is enabled only if there is no other one.
-const startUnitsScript = `systemctl daemon-reload
-systemctl --quiet enable --now "$@"
-set -- /etc/postgresql/*/*/postgresql.conf
-if [ $# = 1 ] && [ -e "$1" ]; then systemctl --quiet enable --now postgresql.service; fi
-sync -f /etc`;
+export const startUnitsCall = defineNodeCall({
+  name: 'start-plain-units',
+  request: z.object({ units: z.array(z.string()) }),
+  answer: z.void(),
+  run: async ({ units }, { exec }) => {
+    const enable = ['systemctl', '--quiet', 'enable', '--now'] as const;
+    await runChecked(exec, ['systemctl', 'daemon-reload']);
+    await runChecked(exec, [...enable, ...units]);
+    // Debian's postgresql.service starts all instances, so it is enabled only if there is no other one.
+    if (globSync('/etc/postgresql/*/*/postgresql.conf').length === 1)
+      await runChecked(exec, [...enable, 'postgresql.service']);
+    await runChecked(exec, ['sync', '-f', '/etc']);
+  },
+});
 
 export async function startPlainServer(region: ConnectedRegion, removal: Removal): Promise<void> {
   const { primary, config } = removal;
@@ -93,5 +105,5 @@ export async function startPlainServer(region: ConnectedRegion, removal: Removal
     const { code, stderr, failure } = await region.hosts.run(primary, { argv, input: content, timeoutMs: 660_000 });
     failIf(code !== 0, `${primary}: ${path} cannot be written: ${failure ?? findLastLine(stderr) ?? ''}`);
   }
-  await runOn(region, primary, scriptArgv(startUnitsScript, addressUnit, findServiceName(removal)));
+  await callOn(region, primary, startUnitsCall, { units: [addressUnit, findServiceName(removal)] });
 }

@@ -57,9 +57,10 @@ async function collectFacts({ db1, db2, context }: Sites): Promise<PairFacts> {
 async function reachLoginGoal(sites: Sites): Promise<void> {
   const [goal] = buildSiteLoginGoals(sites.context);
   const find = (name: string): Release => (name === 'db1' ? sites.db1 : sites.db2);
-  for (const { on, run, inputFrom } of goal?.commands(await collectFacts(sites)) ?? []) {
-    const input = inputFrom === undefined ? '' : (await find(inputFrom.on).run(inputFrom.run)).stdout;
-    const { code, stderr } = await find(on).run(run, { input });
+  for (const { on, run, input = '', inputFrom } of goal?.commands(await collectFacts(sites)) ?? []) {
+    const source = inputFrom && (await find(inputFrom.on).run(inputFrom.run));
+    const request = (source && inputFrom.toInput?.(source)) ?? input;
+    const { code, stderr } = await find(on).run(withInstalledCfha(run), { input: request });
     expect(code === 0, stderr);
   }
   expectEqual(goal?.lacks(await collectFacts(sites)), [], 'the goal lacks');

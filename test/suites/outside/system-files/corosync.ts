@@ -1,17 +1,18 @@
 // The reader and the edit of corosync.conf, against a running Corosync.
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { setLinkOptionsArgv } from '../../../../bootstrap/plan/goals/corosync/link-timers.ts';
-import { formatCommandLine, quoted } from '../../../../lib/host/processes/shell.ts';
+import { linkOptionsCall } from '../../../../bootstrap/files/cluster/link-options.ts';
+import { quoted } from '../../../../lib/host/processes/shell.ts';
 import { parseCorosyncConf } from '../../../../lib/pacemaker/corosync/conf.ts';
 import { spellings } from '../../../unit/lib/pacemaker/corosync-spellings.ts';
-import { onEachDebian } from './debian.ts';
+import { formatCallLine, onEachDebian } from './debian.ts';
 
 const start = (text: string): string => `printf %s ${quoted(text)} | tee /before >/etc/corosync/corosync.conf
 corosync -f >/log 2>&1 &
 until corosync-cmapctl >/dev/null 2>&1; do kill -0 $! || { cat /log; exit 1; }; sleep 0.1; done`;
 
-const setPongCount = (value: string): string => formatCommandLine(setLinkOptionsArgv(1, `knet_pong_count=${value}`));
+const setPongCount = (value: string): string =>
+  formatCallLine(linkOptionsCall, { links: 1, options: { knet_pong_count: value } });
 
 function readKeys(cmap: string, keys: readonly string[]): readonly (string | undefined)[] {
   return keys.map(

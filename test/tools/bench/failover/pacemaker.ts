@@ -1,7 +1,8 @@
 // The three subjects under Pacemaker: with our agent, with pgsql, and with an agent that returns at once. All else is
 // equal.
 import { listCorosyncTimeouts, listLinkTimers } from '../../../../region/inventory/corosync-timeouts.ts';
-import { setLinkOptionsArgv } from '../../../../bootstrap/plan/goals/corosync/link-timers.ts';
+import { linkOptionsCall } from '../../../../bootstrap/files/cluster/link-options.ts';
+import { buildCallCommand } from '../../../../lib/host/node-calls/call.ts';
 import { writeAttributeArgv } from '../../../../lib/pacemaker/attributes.ts';
 import { lastFailureAttribute } from '../../../../lib/pacemaker/last-failure.ts';
 import { totemUpdateArgv } from '../../../../lib/pacemaker/pcs.ts';
@@ -15,6 +16,7 @@ import { sleep } from '../../../harness/testbed/processes.ts';
 import { waitUntil } from '../../../harness/waiting.ts';
 import type { Cluster } from './cluster.ts';
 import type { Patroni, Subject, Work } from './rows.ts';
+import { withInstalledCfha } from '../../../harness/bootstrap/look.ts';
 
 type Agent = Exclude<Subject, Patroni>;
 
@@ -88,8 +90,9 @@ export async function forgetFailures(stage: Stage): Promise<void> {
 async function useFastTimeouts(stage: Stage): Promise<void> {
   const keys = { nodes: stage.nodes, cluster: { failover: 'fast' } } as const;
   const { token, consensus } = listCorosyncTimeouts(keys);
-  const timers = Object.entries(listLinkTimers(keys)).map(([name, value]) => `knet_${name}=${value}`);
-  for (const node of stage.nodes) await stage.must(node, setLinkOptionsArgv(1, timers.join(' ')));
+  const timers = Object.entries(listLinkTimers(keys)).map(([name, value]) => [`knet_${name}`, value] as const);
+  const { argv, input } = buildCallCommand(linkOptionsCall, { links: 1, options: Object.fromEntries(timers) });
+  for (const node of stage.nodes) await stage.must(node, withInstalledCfha(argv), { input });
   await stage.must(stage.nodes[0], totemUpdateArgv({ token: String(token), consensus: String(consensus) }));
   const pingTimeout = 'corosync-cmapctl -g runtime.config.totem.interface.0.knet_ping_timeout';
   await shell(stage, stage.nodes[1], `${pingTimeout} | grep -q ' = ${token / 2}$'`);

@@ -1,8 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
-import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { calculateStallTimes } from '../../../../region/inventory/corosync-timeouts.ts';
-import { linkOptionsAwk } from '../../../../bootstrap/plan/goals/corosync/link-timers.ts';
+import { setLinkOptions } from '../../../../bootstrap/files/cluster/link-options.ts';
 import { parseCorosyncConf } from '../../../../lib/pacemaker/corosync/conf.ts';
 import { aSpec } from '../../bootstrap/pretend-hosts.ts';
 
@@ -20,11 +19,7 @@ describe('the stall tolerance', () => {
 });
 
 describe('the edit of corosync.conf', () => {
-  const edit = (input: string): string =>
-    execFileSync('awk', ['-v', 'links=2', '-v', 'options=knet_pong_count=1', linkOptionsAwk], {
-      input,
-      encoding: 'utf8',
-    });
+  const edit = (text: string): string => setLinkOptions(text, { links: 2, options: { knet_pong_count: '1' } });
   const before =
     'totem {\n\t# old {\n\tinterface {\n\t\tknet_pong_count: 5\n\t\tlinknumber: 1\n\t\tmcastport: 5500\n\t}\n\ttoken: 4000\n}\nquorum {\n\ttwo_node: 1\n}\n';
 
