@@ -137,9 +137,16 @@ async function runCommand(
     if (result.code !== 1 || otherwise === undefined) return result;
     return hosts.run(on, { argv: otherwise.run, inputFile: otherwise.inputFile });
   }
-  const { toInput = ({ stdout }) => stdout, input: request = '' } = inputFrom;
-  const source = await hosts.run(inputFrom.on, { argv: inputFrom.run, input: request });
-  return source.code === 0 ? hosts.run(on, { argv, input: toInput(source), ...follow }) : { ...source, stdout: '' };
+  const source = await produceInput(hosts, inputFrom);
+  return source.code === 0 ? hosts.run(on, { argv, input: source.stdout, ...follow }) : { ...source, stdout: '' };
+}
+
+async function produceInput(
+  hosts: Hosts,
+  { on, run: argv, input = '', toInput }: NonNullable<Command['inputFrom']>,
+): Promise<Result> {
+  const result = await hosts.run(on, { argv, input });
+  return result.code === 0 && toInput !== undefined ? { ...result, stdout: toInput(result) } : result;
 }
 
 /**
