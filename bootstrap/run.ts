@@ -119,6 +119,9 @@ async function surveyAndBootstrap(
     const all = [...findings, ...(usable.length === 0 ? [] : [context])];
     return reportFailedPreflight({ request, installedPackages }, classifyFindings(all, accepted));
   }
+  // All further tests need cfha on the nodes.
+  if (findings.some(({ code }) => code === 'NOT_BUILT' || code === 'MACHINE_DIFFERS'))
+    return reportFailedPreflight({ request, installedPackages }, classifyFindings(findings, accepted));
   const log = await openRunLog(request, listSecrets(context));
   const sideEffects = createSideEffects(
     {

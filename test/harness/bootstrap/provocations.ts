@@ -42,12 +42,6 @@ const servers: readonly Provocation[] = [
     there: 'rm -f /usr/sbin/crm_diff',
   },
   {
-    code: 'MACHINE_DIFFERS',
-    by: 'uname -m says aarch64',
-    says: 'db2: the machine type is aarch64, but this cfha is built for another type',
-    there: before('uname', 'if [ "$1" = -m ]; then echo aarch64; else /bin/uname "$@"; fi'),
-  },
-  {
     code: 'SYSTEM_UNKNOWN',
     by: 'no Debian, no Red Hat',
     says: 'db2: the distribution is rhel 9.4, which is in neither the Debian nor the Red Hat family',
@@ -262,6 +256,16 @@ const networks: readonly Provocation[] = [
     by: 'data of another instance',
     says: 'db2: /var/lib/postgresql/15/main contains files that cfha bootstrap did not create',
     there: `mkdir -p ${data}/base; echo 15 >${data}/PG_VERSION`,
+  },
+];
+
+/** The preflight ends after the survey, because cfha cannot run on such a node. */
+const machines: readonly Provocation[] = [
+  {
+    code: 'MACHINE_DIFFERS',
+    by: 'uname -m says aarch64',
+    says: 'db2: the machine type is aarch64, but this cfha is built for another type',
+    there: before('uname', 'if [ "$1" = -m ]; then echo aarch64; else /bin/uname "$@"; fi'),
   },
 ];
 
@@ -720,7 +724,7 @@ type Together = Readonly<{ from: State; all: readonly Provocation[] }>;
 
 /** Provoked together; the nodes have their state before each of them. */
 export const provocations: readonly Together[] = [
-  ...[servers, networks, foreign, disks, mounts, sizes, marked, users, versions, plain, places, busy].map(
+  ...[servers, machines, networks, foreign, disks, mounts, sizes, marked, users, versions, plain, places, busy].map(
     (all): Together => ({ from: 'bare', all }),
   ),
   ...[changed, restarted, lines, byHand, renamed, unfinished, unreadable, removed].map((all): Together => ({
