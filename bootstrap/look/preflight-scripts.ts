@@ -66,8 +66,8 @@ async function addMemory(
   }
 }
 
-const selectOfEach = <T, Key extends keyof T>(answers: Record<string, T>, key: Key): Record<string, T[Key]> =>
-  Object.fromEntries(Object.entries(answers).map(([name, answer]) => [name, answer[key]]));
+const selectOfEach = <T, Part>(answers: Record<string, T>, select: (answer: T) => Part): Record<string, Part> =>
+  Object.fromEntries(Object.entries(answers).map(([name, answer]) => [name, select(answer)]));
 
 /** Returns each node's distribution, programs and versions (its survey), or why commands cannot run there as root. */
 export async function surveyNodes(spec: RegionSpec, hosts: Hosts): Promise<Record<string, SurveyResult>> {
@@ -105,8 +105,8 @@ export async function inspectSource(context: RegionContext, hosts: Hosts, names:
   const answers = await onEachNode(names, (name) => askNode(hosts, name, sourceSupportCall, request));
   return {
     source,
-    offers: selectOfEach(answers, 'offer'),
-    checks: selectOfEach(answers, 'check'),
+    offers: selectOfEach(answers, ({ offer }) => offer),
+    checks: selectOfEach(answers, ({ check }) => check),
     placement: findPlacedWay(context) === undefined ? undefined : await inspectPlacement(context, hosts, names),
   };
 }
@@ -127,7 +127,10 @@ export async function testSizing(
 ): Promise<{ capacities: Record<string, Capacity>; settings: SettingChecksByHost }> {
   const request = { capacity: buildCapacityRequest(context.spec), settings: buildSettingTest(context) };
   const answers = await onEachNode(names, (name) => askNode(hosts, name, sizingTestCall, request));
-  return { capacities: selectOfEach(answers, 'capacity'), settings: selectOfEach(answers, 'settings') };
+  return {
+    capacities: selectOfEach(answers, ({ capacity }) => capacity),
+    settings: selectOfEach(answers, ({ settings }) => settings),
+  };
 }
 
 /** Returns how far each node's clock is ahead of this host's clock. */
