@@ -166,7 +166,7 @@ export default tseslint.config(
   },
   {
     files: programs,
-    ignores: ['**/main.ts', 'cli/entry.ts', 'wal/file-call.ts', 'lib/host/**'],
+    ignores: ['**/main.ts', 'cli/entry.ts', 'cli/bundles.ts', 'wal/file-call.ts', 'lib/host/**'],
     rules: {
       'no-restricted-globals': [
         'error',

@@ -11,6 +11,7 @@ import { runToCompletion } from '../lib/host/processes/snapshot-start.ts';
 import { prefetchVariableName } from '../meta/launcher.ts';
 import { parseWalFileCommand } from '../wal/command-line.ts';
 import { runWalFileCommand } from '../wal/file-call.ts';
+import { cacheVariable, loadBundle, printCodeCache } from './bundles.ts';
 import type * as cfha from './main.ts';
 import type { StartService } from './services/call.ts';
 import type * as nodeCall from './services/node-call.ts';
@@ -31,40 +32,33 @@ startupSnapshot.setDeserializeMainFunction(() => {
     );
   else if (args[0] === nodeCallWords[1] && process.env[buildVariable] !== undefined)
     runToCompletion(
-      () => (loadBundle('node-call') as typeof nodeCall).main(args.slice(1)),
+      () => (loadBundle('node-call').exports as typeof nodeCall).main(args.slice(1)),
       (code) => process.exit(code),
     );
   else
     runToCompletion(
-      () => startService(args) ?? (loadBundle('cfha') as typeof cfha).main(),
+      () => runCommand(args),
       (code) => (process.exitCode = code),
     );
 });
+
+function runCommand(args: readonly string[]): Promise<number> {
+  const cached = args.length === 0 ? process.env[cacheVariable] : undefined;
+  if (cached !== undefined) return printCodeCache(cached);
+  return startService(args) ?? (loadBundle('cfha').exports as typeof cfha).main();
+}
 
 /** Returns undefined if the call is not that of a service with a bundle in services/. */
 function startService([command, ...args]: readonly string[]): ReturnType<StartService> {
   const bundle = selectServiceBundle(command, args[0]);
   if (bundle === undefined || basename(process.argv0) !== 'cfha') return undefined;
-  return (loadBundle(bundle) as { startService: StartService }).startService(args);
+  return (loadBundle(bundle).exports as { startService: StartService }).startService(args);
 }
 
 function selectServiceBundle(command = '', firstOption = ''): string | undefined {
   if (command === 'watcher') return firstOption === '--storage-guard' ? 'storage-guard' : 'watcher';
   if (command === 'status' && firstOption === '--record') return 'recorder';
   return command === 'serve' ? 'endpoint' : undefined;
-}
-
-/** Returns the exports of a bundle that scripts/build.ts embeds in the executable. */
-function loadBundle(name: string): unknown {
-  const { getAsset } = process.getBuiltinModule('node:sea');
-  const { compileFunction } = process.getBuiltinModule('node:vm');
-  const { createRequire } = process.getBuiltinModule('node:module');
-  const run = compileFunction(getAsset(`${name}.cjs`, 'utf8'), ['module', 'require', '__filename'], {
-    filename: `${name}.cjs`,
-  }) as (module: { exports: unknown }, require: NodeJS.Require, filename: string) => void;
-  const module = { exports: {} };
-  run(module, createRequire(process.execPath), process.execPath);
-  return module.exports;
 }
 
 /**

@@ -23,6 +23,17 @@ export async function main(): Promise<number> {
   return runCommandLine(args, undefined, getOwn(process.env, regionVariable));
 }
 
+/** For the code cache (bundles.ts): parses a call, and loads what the commands of daily work need. */
+export function warmUp(): Promise<unknown> {
+  parseCommandLine(createParser(''), ['status', 'region.yaml'], undefined);
+  return Promise.all([
+    import('../status/command.ts'),
+    import('../status/present/remote/ssh-region.ts'),
+    import('../bootstrap/command.ts'),
+    import('../verify/region/command.ts'),
+  ]);
+}
+
 /** `dialogue`: undefined for the terminal of this process. */
 async function runCommandLine(args: readonly string[], dialogue?: Dialogue, defaultFile?: string): Promise<number> {
   const output = dialogue?.output ?? standardOutput;

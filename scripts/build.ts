@@ -13,6 +13,7 @@ import { agentPath, executablePath } from '../region/inventory/paths.ts';
 import { buildAliasScript, buildLauncherScript } from '../meta/launcher.ts';
 import { buildRecordName, findBuildFolder, listPackageFolders, type BuildRecord } from '../packaging/build-record.ts';
 import { hasChanges, readCommit, readLastVersion, repositoryFolder } from '../packaging/repository.ts';
+import { fillCodeCaches, reserveCodeCaches } from './code-cache.ts';
 import { setUpRehearsal } from './rehearsal.ts';
 import { removeLibatomic } from './libatomic.ts';
 import { findTargetNode, type TargetNode } from './target-node.ts';
@@ -167,9 +168,12 @@ try {
       output: join(workFolder, 'cfha'),
       executable: join(workFolder, 'node'),
       useSnapshot: true,
-      assets: Object.fromEntries(
-        Object.keys(assetSources).map((name) => [`${name}.cjs`, join(workFolder, `${name}.cjs`)]),
-      ),
+      assets: {
+        ...Object.fromEntries(
+          Object.keys(assetSources).map((name) => [`${name}.cjs`, join(workFolder, `${name}.cjs`)]),
+        ),
+        ...reserveCodeCaches(workFolder),
+      },
       disableExperimentalSEAWarning: true,
       // The agent runs too briefly to profit from V8's baseline compiler, and starts faster with fewer V8 threads.
       execArgv: ['--v8-pool-size=1', '--no-sparkplug', '--disable-sigusr1', '--no-rehash-snapshot'],
@@ -178,6 +182,7 @@ try {
     }),
   );
   await buildSingleExecutable(node);
+  fillCodeCaches(workFolder, node.command.slice(0, -1));
   renameSync(join(workFolder, 'cfha'), join(distFolder, 'cfha'));
   rmSync(join(distFolder, 'cfpgsql'), { force: true });
   writeFileSync(join(distFolder, 'cfpgsql'), buildLauncherScript(join(distFolder, 'cfha')), { mode: 0o755 });
