@@ -7,10 +7,6 @@ export function quoted(text: string): string {
   return /^[A-Za-z0-9_@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
-/** The shell function `quoted TEXT`, which prints a text in single quotes for another shell. */
-export const quotedFunction = String.raw`quoted() { printf "'%s'" "$(printf '%s' "$1" | LC_ALL=C sed "s/'/'\\\\''/g")"; }
-`;
-
 /** Returns the words of a command line without their quotes. Nothing is expanded. */
 export function splitCommandLine(line: string): string[] {
   return [...line.matchAll(/(?:"(?:\\.|[^"\\])*"|'[^']*'|\\.|[^\s'"\\])+/gs)].map(([word]) => unquote(word));

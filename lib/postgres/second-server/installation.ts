@@ -37,19 +37,7 @@ export function listLibraryDirectories(settings: Readonly<Record<string, string 
     .filter((path) => path.startsWith('/') && path !== '/');
 }
 
-/**
- * The shell function `list_library_directories COMMAND…` does the same on a host that may lack cfha. The command prints
- * the setting whose name it gets, and fails for a name that its version lacks.
- */
-export const libraryDirectoriesFunction = String.raw`list_library_directories() {
-  {
-    for name in ${searchPaths.join(' ')}; do "$@" "$name" 2>/dev/null | tr : '\n'; done
-    for name in ${libraryLists.join(' ')}; do "$@" "$name" | tr , '\n' | sed 's/^[ "]*//; s,[^/]*$,,'; done
-  } | grep '^/.' | xargs -r -d '\n' realpath -ms --
-}
-`;
-
-/** Matches a server's error about a missing file that is no part of its data. For JavaScript and for `grep -E`. */
+/** Matches a server's error about a missing file that is no part of its data. */
 export const missingFilePattern = /(access file "|file "[/])[^"]*": No such file|cannot open shared object file/;
 
 export const confinementHint =

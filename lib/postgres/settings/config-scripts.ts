@@ -1,8 +1,5 @@
 // The reader of config-text.ts for the programs that run on a host without cfha. A test gives both the same files.
 
-/** The names of the directives that include other files, for `config_values`. */
-export const includeNames = 'include|include_if_exists|include_dir';
-
 /**
  * The shell function `config_values 'NAME|NAME…'` reads a configuration file from its input, and prints `name value`
  * for each line with one of the names. The function is meant for paths, so it decodes no escape of a control character.

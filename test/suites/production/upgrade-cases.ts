@@ -117,7 +117,7 @@ async function refuseEarly(stage: Stage): Promise<void> {
   await expectOnlyChanges(stage, [], () => expectFailure(tryWith(['no_such=1']), /parameter "no_such"/));
   // The new version has removed this setting.
   const text = readFileSync(config, 'utf8');
-  appendFileSync(config, stage.major < 14 ? 'operator_precedence_warning = on\n' : 'old_snapshot_threshold = -1\n');
+  appendFileSync(config, stage.major < 15 ? "stats_temp_directory = 'pg_stat_tmp'\n" : 'old_snapshot_threshold = -1\n');
   await expectOnlyChanges(stage, [], () => expectFailure(tryWith([]), /unrecognized configuration parameter/));
   writeFileSync(config, text);
   await expectOnlyChanges(stage, [], () => tryWith(['max_locks_per_transaction=999', "search_path=it's, public"]));

@@ -25,10 +25,10 @@ import { describeDatabases } from '../../../look/source/source-reader.ts';
 import { runProgram, tryProgram } from '../programs.ts';
 import { remarksSchema, type Remark } from '../remarks.ts';
 import { withRoom } from '../room.ts';
-import { destinationSchema, stageLocation } from '../tablespaces.ts';
+import { destinationSchema, stageLocation, type Destination } from '../tablespaces.ts';
 import { upgradeOldData } from '../upgrade.ts';
 import { upgradeSchema } from './new-server.ts';
-import { findOldDatabase, readControlValue, upgradeSourceSchema } from './old-database.ts';
+import { findOldDatabase, readControlValue, upgradeSourceSchema, type OldDatabase } from './old-database.ts';
 import { innerName, withWorkspace } from './workspace.ts';
 
 /** Returns the directory within the unfinished instance that holds the copy of the source. */
@@ -49,6 +49,20 @@ async function copyInto(target: string, paths: readonly string[], copy: string):
   }
 }
 
+async function copyTablespaces(old: OldDatabase, destination: Destination, copy: string): Promise<readonly Remark[]> {
+  const remarks: Remark[] = [];
+  for (const link of listTablespaceLinks(old.data)) {
+    const staged = stageLocation(destination, { oid: basename(link), location: readLinkTarget(link) }, remarks);
+    placeLink(`${copy}/pg_tblspc/${basename(link)}`, staged);
+    await copyInto(staged, listVersionDirectories(link, old.version), copy);
+  }
+  return remarks;
+}
+
+function listWalRemarks(wal: string, data: string): readonly Remark[] {
+  return findTarget(wal)?.dev === findTarget(data)?.dev ? [] : [{ kind: 'lost WAL volume', name: resolvePath(wal) }];
+}
+
 /** The service user's call. */
 export const copyOldDataCall = defineNodeCall({
   name: 'copy-old',
@@ -57,22 +71,15 @@ export const copyOldDataCall = defineNodeCall({
   run: async ({ source, destination, building }) => {
     const [old, copy] = [findOldDatabase(source), locateCopy(building)];
     const { data } = old;
-    const remarks: Remark[] = [];
     const wal = isPresent(`${data}/pg_wal`) ? 'pg_wal' : 'pg_xlog';
     if (isPresent(copy)) throw new OperationalError(`${copy} exists. Run the same command again`);
     keepFilesPrivate();
     for (const name of ['pg_tblspc', 'pg_stat_tmp', wal]) makePrivateDirectory(`${copy}/${name}`);
     const control = readText(`${data}/global/pg_control`);
-    for (const link of listTablespaceLinks(data)) {
-      const staged = stageLocation(destination, { oid: basename(link), location: readLinkTarget(link) }, remarks);
-      placeLink(`${copy}/pg_tblspc/${basename(link)}`, staged);
-      await copyInto(staged, listVersionDirectories(link, old.version), copy);
-    }
+    const remarks = [...(await copyTablespaces(old, destination, copy)), ...listWalRemarks(`${data}/${wal}`, data)];
     const files = dataFiles.split(' ').map((name) => `${data}/${name}`);
     await copyInto(copy, files.filter(isPresent), copy);
     await copyInto(`${copy}/${wal}`, listWal(`${data}/${wal}`), copy);
-    if (findTarget(`${data}/${wal}`)?.dev !== findTarget(data)?.dev)
-      remarks.push({ kind: 'lost WAL volume', name: resolvePath(`${data}/${wal}`) });
     const state = await readControlValue(tryProgram, old, 'Database cluster state');
     if (state !== 'shut down' || readText(`${data}/global/pg_control`) !== control)
       throw new OperationalError(

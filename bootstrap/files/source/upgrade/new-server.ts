@@ -54,7 +54,10 @@ async function initialize(space: Workspace, { facts, installer, next }: Upgrade)
     ...facts.locale,
     ...(await listChecksumOptions(space)),
     ...(((findTarget(old.data)?.mode ?? 0) & 0o777) === 0o750 ? ['--allow-group-access'] : []),
-    ...[`--username=${installer}`, `--wal-segsize=${segment}`, '--auth-local=peer', '--auth-host=scram-sha-256'],
+    `--username=${installer}`,
+    `--wal-segsize=${segment}`,
+    '--auth-local=peer',
+    '--auth-host=scram-sha-256',
   ];
   expectSuccess(await run([`${bindir}/initdb`, '-D', next, '--no-sync', ...options]));
 }

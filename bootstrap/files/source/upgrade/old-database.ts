@@ -93,7 +93,9 @@ const askConfigured = (run: Run, old: OldDatabase, name: string) =>
 
 /** Returns the value that the configuration gives a setting. */
 export async function readConfigured(run: Run, old: OldDatabase, name: string): Promise<string> {
-  return expectSuccess(await askConfigured(run, old, name)).replace(/\n$/, '');
+  const result = await askConfigured(run, old, name);
+  // The last line, which is all that a caller of the node call gets, does not name the faulty setting.
+  return expectSuccess({ ...result, stderr: result.stderr.trim().replaceAll('\n', '; ') }).replace(/\n$/, '');
 }
 
 /** Like `readConfigured`; undefined for a setting that the old version lacks. */

@@ -11,7 +11,7 @@ import { OperationalError, type Argv, type Exec } from '../../../../lib/host/pro
 import { startLockHolder } from '../../../../lib/host/processes/long-running.ts';
 import { confineArgv } from '../../../../lib/postgres/second-server/confinement.ts';
 import { serviceUser } from '../../data-directory.ts';
-import { runProgram, tryProgram } from '../programs.ts';
+import { runProgram, tryProgram, type ProgramOptions } from '../programs.ts';
 import { oldDatabaseCall, type OldDatabase, type Run, type UpgradeSource } from './old-database.ts';
 
 /** The directory within the old data in which pg_upgrade builds the new ones. Hard links need both in one mount. */
@@ -83,7 +83,7 @@ export async function withWorkspace<T>(exec: Exec, demand: Demand, use: (space: 
     const root = pinRootOfProcess(keeper.pid ?? 0);
     const entry = await buildEntryArgv(user, root);
     stayServiceUser(user);
-    const run: Run = (argv, { env, cwd, ...rest } = {}) =>
+    const run = (argv: Argv, { env, cwd, ...rest }: ProgramOptions = {}) =>
       tryProgram([...entry, ...(cwd === undefined ? [] : ['sh', '-c', 'cd "$0" && exec "$@"', cwd]), ...argv], {
         ...rest,
         env: { ...patience, HOME: work, ...env },

@@ -5,9 +5,12 @@ import { formatLabelPattern } from '../../../../bootstrap/files/selinux.ts';
 import { stopServerArgv } from '../../../../bootstrap/plan/goals/data/standby-data.ts';
 import { isFileUpToDate } from '../../../../bootstrap/plan/goals/nodes.ts';
 import { getHostFacts } from '../../../../bootstrap/look/facts.ts';
-import { volumeFunctions } from '../../../../lib/postgres/data/volumes.ts';
+import { callWith } from '../../../../lib/host/node-calls/call.ts';
+import type { Exec } from '../../../../lib/host/processes/exec.ts';
+import { localExec } from '../../../../lib/host/processes/local.ts';
 import { expandRestoreCommand } from '../../../../lib/postgres/wal/restore-command.ts';
 import { archiveScripts } from '../../../../lib/postgres/wal/unarchived.ts';
+import { fileSystemCall } from '../../../../node/facts/file-system.ts';
 import { buildRestoreCommand } from '../../../../sites/commands/standby-files.ts';
 import { awkwardName } from '../../../harness/bootstrap/awkward-paths.ts';
 import { expectEqual } from '../../../harness/bootstrap/goals.ts';
@@ -54,8 +57,10 @@ async function restoreOnSite({ root }: Server): Promise<void> {
 }
 
 async function measureRoom({ root }: Server): Promise<void> {
-  const script = `${volumeFunctions}mount -t tmpfs -o size=1m 'filer:/wal 100% full' "$1"; free_kb "$1"`;
-  expectEqual(Number(await must(['unshare', '--mount', 'sh', '-euc', script, 'room', root])), 1024, 'the free kB');
+  const script = `mount -t tmpfs -o size=1m 'filer:/wal 100% full' "$0"; exec "$@"`;
+  const exec: Exec = (command) =>
+    localExec({ ...command, argv: ['unshare', '--mount', 'sh', '-euc', script, root, ...command.argv] });
+  expectEqual((await callWith(exec, fileSystemCall, { path: root })).freeBytes, 2 ** 20, 'the free bytes');
 }
 
 async function matchLabels({ root }: Server): Promise<void> {
