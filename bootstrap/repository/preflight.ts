@@ -8,7 +8,7 @@ import type { Facts } from '../look/facts.ts';
 import type { Message } from '../../region/messages.ts';
 import { listPasswords } from '../../region/file/passwords.ts';
 import { findBackupSource, isWrittenByRegion, keepsSystemId, toPlace } from '../restore/backup-source.ts';
-import type { Inspector } from '../restore/places.ts';
+import type { Inspector } from '../restore/inspection.ts';
 import { buildViewCommand, describeView, lacksRoutes } from '../restore/read-only-view.ts';
 import { getCredentials } from './files.ts';
 import { findInstance, wasProved } from './goals.ts';

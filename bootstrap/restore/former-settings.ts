@@ -13,6 +13,7 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { parseJson } from '../../lib/json.ts';
 import { limits } from '../../lib/limits.ts';
 import { parseConfigText, removeConfigLines } from '../../lib/postgres/settings/config-text.ts';
+import { recordOf } from '../../lib/record-schema.ts';
 import { formatRule, parseAccessFile } from '../../region/access/access-file.ts';
 import { chosenSettingsHeading } from '../files/server-settings.ts';
 
@@ -68,7 +69,7 @@ function keepChosenSettings(former: string, replaced: readonly string[]): string
   return removeConfigLines(lines, ({ name }) => replaced.includes(name));
 }
 
-const recordSchema = z.object({ settings: z.record(z.string(), z.string()) });
+const recordSchema = z.object({ settings: recordOf(z.string()) });
 
 function selectRecorded(record: string, former: string, unwanted: readonly string[]): ReadonlyMap<string, string> {
   const settings = recordSchema.safeParse(parseJson(record)).data?.settings;

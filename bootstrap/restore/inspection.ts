@@ -6,6 +6,7 @@ import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { readOrUndefined } from '../../lib/host/files/bounded-read.ts';
 import { listDirectory, readFileOwner } from '../../lib/host/files/disk.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
+import type { Hosts } from '../../lib/host/hosts.ts';
 import { execAs } from '../../lib/host/identity.ts';
 import { canConnect } from '../../lib/host/network/port-probe.ts';
 import { callWith, defineNodeCall, parseCallAnswer } from '../../lib/host/node-calls/call.ts';
@@ -13,12 +14,14 @@ import type { Exec } from '../../lib/host/processes/exec.ts';
 import { findRunningExecutable } from '../../lib/host/processes/own-executable.ts';
 import { parseJson } from '../../lib/json.ts';
 import { parseTime } from '../../lib/units/time.ts';
+import type { RegionContext } from '../context.ts';
 import { parseRegionName } from '../files/server-settings.ts';
 import { parseArchiveIdentity } from '../look/facts-reader.ts';
 import { backupFilesCall } from './backup-files.ts';
 import type { BackupPlace, BackupSource } from './backup-source.ts';
-import type { Inspector } from './places.ts';
 import { buildViewCommand, describeView, viewSchema, withPlace, type OpenPlace } from './read-only-view.ts';
+
+export type Inspector = { readonly context: RegionContext; readonly hosts: Pick<Hosts, 'run'> };
 
 const listedBackupsSchema = z.array(z.object({ id: z.string(), ended: z.iso.datetime() }));
 

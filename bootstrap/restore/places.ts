@@ -2,18 +2,15 @@
 // (node/data/free-location.ts). Any other goes beside the data directory. Root creates no directory, because the
 // locations come from the archive.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
-import { callNode, type Hosts } from '../../lib/host/hosts.ts';
-import type { RegionContext } from '../context.ts';
+import { callNode } from '../../lib/host/hosts.ts';
 import type { Facts } from '../look/facts.ts';
 import { measurePlaces } from '../look/source/places.ts';
 import type { Message } from '../../region/messages.ts';
 import { listPlaceFindings } from '../preflight/findings/source/placement.ts';
 import { isStorageUnmounted } from '../preflight/preflight.ts';
-import type { PlannedRestore } from './inspection.ts';
+import type { Inspector, PlannedRestore } from './inspection.ts';
 import { freeLocationsCall } from '../../node/data/free-location.ts';
 import { serviceUser } from '../files/data-directory.ts';
-
-export type Inspector = { readonly context: RegionContext; readonly hosts: Pick<Hosts, 'run'> };
 
 /** Returns the findings about the directories and the room that a restore needs on each node. */
 export async function checkPlaces(

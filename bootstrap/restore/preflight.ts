@@ -13,8 +13,8 @@ import {
   type BackupSource,
 } from './backup-source.ts';
 import { listForeignArchiveFindings, listRestoreFindings } from './findings.ts';
-import { inspectPlace } from './inspection.ts';
-import { checkPlaces, type Inspector } from './places.ts';
+import { inspectPlace, type Inspector } from './inspection.ts';
+import { checkPlaces } from './places.ts';
 import { lacksRoutes } from './read-only-view.ts';
 import { findRepository } from '../../region/repository/repository.ts';
 import { collectRepositoryFindings } from '../repository/preflight.ts';

@@ -7,8 +7,9 @@ import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
 import { describeFailedRun, runChecked } from '../../../lib/host/processes/checked.ts';
 import { OperationalError, type Exec } from '../../../lib/host/processes/exec.ts';
 import { editSystemFile } from '../../../lib/host/system-files/foreign-file.ts';
+import { recordOf } from '../../../lib/record-schema.ts';
 
-const requestSchema = z.object({ links: z.number(), options: z.record(z.string(), z.string()) });
+const requestSchema = z.object({ links: z.number(), options: recordOf(z.string()) });
 type LinkOptions = z.infer<typeof requestSchema>;
 
 /** `words`: the line without its blanks. `path`: the sections around the line, such as `totem{interface{`. */
@@ -42,7 +43,7 @@ export function setLinkOptions(text: string, { links, options }: LinkOptions): s
     const [name = '', value = ''] = line.words.split(':');
     if (line.path === 'totem{interface{') {
       if (Object.hasOwn(options, name)) return '';
-      if (/^(link|ring)number$/.test(name)) link = Number.parseInt(value) || 0;
+      if (/^(link|ring)number$/.test(name)) link = Number.parseInt(`0${value}`);
     } else if (line.path !== 'totem{') return line.text;
     const before = listAdditions(line).join('');
     return (/\r\n?$/.test(line.text) ? before.replaceAll('\n', '\r\n') : before) + line.text;

@@ -135,12 +135,14 @@ export class PretendRegion {
     if (input.includes('"depth":"catalog"')) this.notice(`upgrade ${node}`);
     if (input.includes('"step":"removeNext"')) this.copies.delete(node);
     if (input.includes('"step":"check"') && this.copies.has(node)) throw new Error('the copy exists');
-    return JSON.stringify({ answer: this.accessFiles(node, name, input) ?? dataAnswers.get(name) });
+    return JSON.stringify({ answer: this.accessFiles(node, name, input) });
   }
 
   private accessFiles(node: string, name: string, input: string): unknown {
     if (name === 'write-record') this.record = parseWrittenRecord(input);
-    return name === 'paths-exist' ? [input.includes(`${data}.cfha-next`) && this.copies.has(node)] : undefined;
+    return name === 'paths-exist'
+      ? [input.includes(`${data}.cfha-next`) && this.copies.has(node)]
+      : dataAnswers.get(name);
   }
 
   private read({ node, argv, text }: Command): string {

@@ -2,6 +2,7 @@
 // without a database.
 import { createHash } from 'node:crypto';
 import { copyFileSync, writeFileSync } from 'node:fs';
+import type { Command } from '../../../../bootstrap/plan/goal.ts';
 import { executablePath } from '../../../../region/inventory/paths.ts';
 import { findOwnExecutable } from '../../../../lib/host/processes/own-executable.ts';
 import { remoteArgv, sshArgv } from '../../../../lib/host/ssh/ssh.ts';
@@ -54,15 +55,16 @@ async function collectFacts({ db1, db2, context }: Sites): Promise<PairFacts> {
   return builtFacts(context, { db1: await look(db1, 'db1'), db2: await look(db2, 'db2') });
 }
 
+async function runCommand(sites: Sites, { on, run, input = '', inputFrom }: Command): Promise<void> {
+  const find = (name: string): Release => (name === 'db1' ? sites.db1 : sites.db2);
+  const request = inputFrom?.toInput?.(await find(inputFrom.on).run(inputFrom.run)) ?? input;
+  const { code, stderr } = await find(on).run(withInstalledCfha(run), { input: request });
+  expect(code === 0, stderr);
+}
+
 async function reachLoginGoal(sites: Sites): Promise<void> {
   const [goal] = buildSiteLoginGoals(sites.context);
-  const find = (name: string): Release => (name === 'db1' ? sites.db1 : sites.db2);
-  for (const { on, run, input = '', inputFrom } of goal?.commands(await collectFacts(sites)) ?? []) {
-    const source = inputFrom && (await find(inputFrom.on).run(inputFrom.run));
-    const request = (source && inputFrom.toInput?.(source)) ?? input;
-    const { code, stderr } = await find(on).run(withInstalledCfha(run), { input: request });
-    expect(code === 0, stderr);
-  }
+  for (const command of goal?.commands(await collectFacts(sites)) ?? []) await runCommand(sites, command);
   expectEqual(goal?.lacks(await collectFacts(sites)), [], 'the goal lacks');
 }
 
