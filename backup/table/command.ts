@@ -15,6 +15,7 @@ import { copyTable, type CopiedTable } from './copy/copy.ts';
 import type { Candidate } from './identity/candidates.ts';
 import { chooseTable, describeOrigin } from './identity/choice.ts';
 import { reviewEarlierStates } from './identity/earlier-states.ts';
+import { describeMissingRows } from './missing-rows.ts';
 import { resolveNames, type TableNames, type TableOids } from './names.ts';
 import { listPoints, type Point, type TableRequest } from './points.ts';
 import { completeSegment, planRecoveryOnPrimary } from './primary-wal.ts';
@@ -90,13 +91,17 @@ function restoreFromPoint(job: Job, wanted: Wanted): Promise<boolean> {
 
 type Found = Wanted & { readonly table: Candidate };
 
-async function copyFromServer(job: Job, plan: RecoveryPlan, { names, point, table }: Found): Promise<CopiedTable> {
+/** `advice`: how deleted rows go back into the live table. */
+type Outcome = CopiedTable & { readonly advice: readonly string[] };
+
+async function copyFromServer(job: Job, plan: RecoveryPlan, { names, point, table }: Found): Promise<Outcome> {
   const earlier =
     point.suspect === undefined ? [] : await reviewEarlierStates(job, plan, { table, drop: point.suspect });
   const copied = await withCopySession(job, { data: locateRestoredData(plan), database: table.database }, (source) =>
-    withCopySession(job, { data: job.settings.data, database: names.database }, (live) =>
-      copyTable({ job, source, live }, table.oid, names.restored),
-    ),
+    withCopySession(job, { data: job.settings.data, database: names.database }, async (live) => ({
+      ...(await copyTable({ job, source, live }, table.oid, names.restored)),
+      advice: point.suspect === undefined ? await describeMissingRows(live, names) : [],
+    })),
   );
   return { ...copied, warnings: [...describeOrigin(table, names), ...earlier, ...copied.warnings] };
 }
@@ -106,8 +111,8 @@ const listStatements = ({ omitted }: CopiedTable): readonly string[] => omitted.
 const formatSection = (title: string, lines: readonly string[]): readonly string[] =>
   lines.length === 0 ? [] : [title, ...lines];
 
-function formatResult(copied: CopiedTable, { names, point, table }: Found): string {
-  const { rows, hasChildren, omitted, warnings } = copied;
+function formatResult(copied: Outcome, { names, point, table }: Found): string {
+  const { rows, hasChildren, omitted, warnings, advice } = copied;
   const when =
     point.suspect === undefined ? `at ${point.says}` : `when it was dropped at ${formatCommitTime(point.suspect)}`;
   const scope = hasChildren ? ', without the rows of its child tables' : '';
@@ -115,6 +120,7 @@ function formatResult(copied: CopiedTable, { names, point, table }: Found): stri
     `${names.restored.sql} in the database ${names.database} has the ${rows === 1 ? 'row' : `${rows} rows`} that ${table.sql} had ${when}${scope}.`,
     'The number of rows and their checksum equal those of the original.',
     ...warnings,
+    ...advice,
     ...formatSection(
       'Not restored:',
       omitted.map(({ what }) => `- ${what}`),

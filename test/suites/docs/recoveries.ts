@@ -11,7 +11,7 @@ import type { RegionCase } from '../../harness/suite/on-testbed.ts';
 import { dataDiskOf } from '../../harness/testbed/disks/data-disk.ts';
 import { switchAddress, vipAddress } from '../../harness/testbed/layout.ts';
 import { expect, untilFits } from '../../harness/waiting.ts';
-import { followRunbook } from '../../harness/docs/runbook.ts';
+import { followRunbook, type Follow } from '../../harness/docs/runbook.ts';
 
 const createOrders = `set client_min_messages = warning;
   drop schema if exists sales cascade;
@@ -103,8 +103,27 @@ async function dropTable(stage: Stage, digest: string): Promise<void> {
   await sqlOn(stage, 'db1', 'drop table sales.orders');
   await followRunbook(stage, 'docs/troubleshoot/restore-table.md', async (follow) => {
     expect(!(await follow('Steps')).includes('Not restored'), 'a part of a plain table is not restored');
+    await expectOrders(stage, digest, 'sales.orders_restored');
+    await deleteRows(stage, follow);
   });
-  await expectOrders(stage, digest, 'sales.orders_restored');
+}
+
+/** The application writes before and after the wrong DELETE. */
+async function deleteRows(stage: Stage, follow: Follow): Promise<void> {
+  const sql = (text: string) => sqlOn(stage, 'db1', text);
+  await sql('alter table sales.orders_restored rename to orders; alter table sales.orders add primary key (id)');
+  const write = "update sales.orders set item = 'changed' where id = 1; insert into sales.orders values (1001, 'new')";
+  const rows = "select id, case id when 1 then 'changed' else item end item from sales.orders union select 1001, 'new'";
+  const digest = await sql(formatDigest(`(${rows}) expected`));
+  await sql('delete from sales.orders where id > 500');
+  await sql(write);
+  const found = await follow('Find the time of a DELETE');
+  const to = /^500 rows: (--to \S+) COMMIT /m.exec(found)?.[1];
+  expect(to !== undefined, `the DELETE is not found: ${found}`);
+  const output = await shell(stage, 'db1', `cfha backup restore-table sales.orders ${to} --yes`);
+  expect(output.includes('live.id = earlier.id'), output);
+  await follow('Put deleted rows back');
+  await expectOrders(stage, digest);
 }
 
 async function loseAllNodes(stage: Stage, attachArchive: () => Promise<unknown>): Promise<void> {
