@@ -13,6 +13,7 @@ import type { Output } from '../lib/host/terminal.ts';
 import type { TransactionNotes, TransactionOptions } from '../lib/postgres/transactions/long.ts';
 import { createDryRunStep } from './major.ts';
 import { planProcedure, type ProcedureRequest } from './plan.ts';
+import { describeUpgradePause } from './poolers.ts';
 import { listRemainingSteps, runRemainingSteps, UndoneError, type ProcedurePlan } from './procedure.ts';
 import { listNodes, type ConnectedRegion, type ProcedureHosts } from './region.ts';
 import { findRegionPrimary, mindTransactions } from './transactions.ts';
@@ -33,7 +34,9 @@ export async function procedureCommand(options: ProcedureOptions, terminal: Chan
     const plan = await planProcedure(region, options, startMs);
     if (options.dryRun === true) return proposeDryRun(region, plan, fail);
     const findPrimary = () => findRegionPrimary(region);
-    return proposeSteps(region, await mindTransactions({ ...region, findPrimary }, plan, options), fail);
+    const minded = await mindTransactions({ ...region, findPrimary }, plan, options);
+    const ofPoolers = options.pause === false ? [] : await describeUpgradePause(region, plan);
+    return proposeSteps(region, { ...minded, warnings: [...(minded.warnings ?? []), ...ofPoolers] }, fail);
   };
   return performProcedure(
     { spec, hosts: connectHosts(spec, dirname(resolve(options.file)), selectConnectionMode(options.plan)), propose },

@@ -13,14 +13,7 @@ import {
   type Procedure,
   type Step,
 } from './procedure.ts';
-import {
-  callAsPostgres,
-  clientArgv,
-  readNodeControlData,
-  runAsPostgres,
-  runOn,
-  type ConnectedRegion,
-} from './region.ts';
+import { callAsPostgres, readNodeControlData, runAsPostgres, runOn, type ConnectedRegion } from './region.ts';
 import {
   expectNoPromotion,
   listRollbackSteps,
@@ -28,7 +21,9 @@ import {
   mightHaveChangedData,
   type OwnRollback,
 } from './replacement.ts';
-import { describeError } from '../lib/jobs/job.ts';
+import { listFirstBackupSteps, listJobPathSteps } from './first-backup.ts';
+import { addPoolerResume, pausePoolers } from './poolers.ts';
+import { addStatistics } from './statistics.ts';
 import { runUpgradeFilesStep, upgradeData, upgradeTrialCopy } from './upgrade-data.ts';
 import { listRepositorySteps } from './repository.ts';
 import { listStoppingSteps } from './stopping/steps.ts';
@@ -103,6 +98,11 @@ async function expectStoppedDataUpgradable(
   );
 }
 
+export const describeAutomaticRollback = ({ kind, finished, primary }: Procedure): readonly string[] =>
+  kind === 'major upgrade' && !finished.includes('upgrade')
+    ? [`If pg_upgrade fails, cfha takes the steps of --back: it starts ${primary}, and clones the other nodes.`]
+    : [];
+
 /**
  * pg_upgrade may refuse an object that is newer than the dry run. The primary's data are intact, so clients need not
  * wait for a repair.
@@ -115,23 +115,16 @@ async function rollBackAfter(error: unknown, region: ConnectedRegion, procedure:
   return undoAfter(error, async () => {
     const rollback = { ...((await readProcedure(region)) ?? procedure), rolledBack: [] };
     const steps = listRollbackSteps(region, rollback, describeUpgradeRollback(region, rollback));
-    await runRemainingSteps(region, { procedure: rollback, steps });
+    await runRemainingSteps(region, { procedure: rollback, steps: addPoolerResume(region, procedure, steps) });
   });
 }
 
-/** From 18 on, pg_upgrade keeps most statistics. The first stages of vacuumdb would replace them by coarse ones. */
-async function collectStatistics(region: ConnectedRegion, { successor, to }: Procedure): Promise<void> {
-  const version = Number(await runAsPostgres(region, successor, ['head', '-c', '3', `${to.data}/PG_VERSION`]));
-  const options = ['--all', '--analyze-in-stages', ...(version >= 18 ? ['--missing-stats-only'] : [])];
-  await runAsPostgres(region, successor, ['timeout', '1h', ...clientArgv(to, 'vacuumdb', ...options)]);
-}
-
-export function listMajorUpgradeSteps(region: ConnectedRegion, procedure: Procedure): readonly Step[] {
+/** `pause`: false leaves the connection poolers alone. */
+export function listMajorUpgradeSteps(region: ConnectedRegion, procedure: Procedure, pause = true): readonly Step[] {
   const { successor, to, stamp } = procedure;
   const [record, start, ...clones] = listStartAndCloneSteps(region, successor, { ...to, config: procedure.config });
   let stale: readonly string[] | undefined;
-  return [
-    createDryRunStep(region, procedure),
+  const whileStopped = [
     ...listStoppingSteps(region, procedure, {
       beforeStop: async () => {
         await awaitBackups(region, procedure);
@@ -139,6 +132,7 @@ export function listMajorUpgradeSteps(region: ConnectedRegion, procedure: Proced
         await expectUpgradable(region, procedure);
         stale = files;
         await awaitReplay(region, procedure);
+        if (pause) await pausePoolers(region, procedure);
       },
       afterStop: () => expectStoppedDataUpgradable(region, procedure, stale),
     }),
@@ -159,16 +153,13 @@ export function listMajorUpgradeSteps(region: ConnectedRegion, procedure: Proced
     ]),
     record,
     start,
-    createStep('analyze', 'collect the statistics of the planner', () =>
-      collectStatistics(region, procedure).catch(
-        // A failure of vacuumdb must not stop the upgrade, because the region has no standby until the next steps have
-        // cloned the other nodes.
-        (error: unknown) =>
-          region.report(`  Statistics are missing (${describeError(error)}). Run vacuumdb --all --analyze-only`),
-      ),
-    ),
-    ...clones,
+  ];
+  return [
+    createDryRunStep(region, procedure),
+    ...addPoolerResume(region, procedure, whileStopped),
+    ...addStatistics(region, procedure, clones),
     ...listRepositorySteps(region, successor, to),
+    ...listFirstBackupSteps(region, procedure),
   ];
 }
 
@@ -184,7 +175,10 @@ export function describeUpgradeRollback(region: ConnectedRegion, procedure: Proc
         await runUpgradeFilesStep(region, procedure, 'discard');
     },
     steps: listArchiveRollbackSteps(region, procedure),
-    lastSteps: listRepositorySteps(region, procedure.primary, procedure.from),
+    lastSteps: [
+      ...listRepositorySteps(region, procedure.primary, procedure.from),
+      ...(procedure.finished.includes('start-region') ? listJobPathSteps(region, procedure.from) : []),
+    ],
   };
 }
 

@@ -12,7 +12,8 @@ import { findDamagedNodes } from '../status/judge/nodes/job-findings.ts';
 import { expectOnlineAndUnpaused } from './cluster-steps.ts';
 import { findOuterConfig } from './configuration.ts';
 import { describeLogicalReplicationLosses } from './feeds/positions.ts';
-import { describeUpgradeRollback, listMajorUpgradeSteps } from './major.ts';
+import { describeFirstTasks } from './first-backup.ts';
+import { describeAutomaticRollback, describeUpgradeRollback, listMajorUpgradeSteps } from './major.ts';
 import { expectNoNodeChange, expectRollbackNodes, expectSameNodes } from './membership.ts';
 import { describeStart, readProcedure, refuseIf, type Procedure, type ProcedurePlan, type Step } from './procedure.ts';
 import {
@@ -155,7 +156,7 @@ async function readViewOfListedNodes(region: ConnectedRegion): Promise<View> {
 
 async function planNewProcedure(
   region: ConnectedRegion,
-  { restore }: ProcedureRequest,
+  { restore, pause }: ProcedureRequest,
   { startMs, recorded }: Attempt,
 ): Promise<Procedure> {
   const view = await readViewOfListedNodes(region);
@@ -188,7 +189,7 @@ async function planNewProcedure(
           typedTarget: [...restore.typedTarget],
         };
   if (procedure.kind === 'rolling update') {
-    await expectSwitchoverPossible(region, procedure);
+    await expectSwitchoverPossible(region, procedure, { pause });
     return procedure;
   }
   refuseIf(
@@ -256,8 +257,11 @@ async function findInstallation(region: ConnectedRegion, version: number): Promi
   return { data, bindir };
 }
 
-const listDataReplacementSteps = (region: ConnectedRegion, procedure: Procedure, { restore }: ProcedureRequest) =>
-  (restore?.listSteps ?? listMajorUpgradeSteps)(region, procedure);
+const listDataReplacementSteps = (
+  region: ConnectedRegion,
+  procedure: Procedure,
+  { restore, pause }: ProcedureRequest,
+) => restore?.listSteps(region, procedure) ?? listMajorUpgradeSteps(region, procedure, pause);
 
 async function planRollingUpdate(
   region: ConnectedRegion,
@@ -274,11 +278,6 @@ const replaceSettings = (procedure: Procedure, { settings }: ProcedureRequest): 
   settings === undefined
     ? procedure
     : { ...procedure, settings: Object.entries(settings).map(([name, value]) => `${name}=${value}`) };
-
-const describeAutomaticRollback = ({ kind, finished, primary }: Procedure): readonly string[] =>
-  kind === 'major upgrade' && !finished.includes('upgrade')
-    ? [`If pg_upgrade fails, cfha takes the steps of --back: it starts ${primary}, and clones the other nodes.`]
-    : [];
 
 /** Returns the plan that starts or continues a procedure, as opposed to the plans for --back and --accept. */
 async function planForward(
@@ -304,7 +303,7 @@ async function planForward(
       ...(await describeLogicalReplicationLosses(region, procedure)),
       ...describeAutomaticRollback(procedure),
     ],
-    next: `${restore ? '' : 'run cfha apply REGION.yaml, '}take a full backup and test the application. Then --accept removes the former data, or --back returns to them`,
+    next: `${restore ? 'take a full backup' : describeFirstTasks(region)} and test the application. Then --accept removes the former data, or --back returns to them`,
   };
 }
 

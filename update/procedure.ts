@@ -70,13 +70,15 @@ export async function runRemainingSteps(
     callOn(region, node, writeRecordCall, { file: procedureFile, text: formatProcedure(state) });
   let state = procedure;
   await record(state);
-  for (const step of listRemainingSteps(procedure, steps)) {
+  const remaining = listRemainingSteps(procedure, steps);
+  for (const step of remaining) {
     const n = steps.indexOf(step) + 1;
     getCurrentChange()?.step({ says: step.says, n, of: steps.length, node: findAbsentNode(step.id) });
     region.report(`[${n}/${steps.length}] ${step.says}`);
     await step.run();
     state = addFinishedStep(state, step);
-    if (next !== undefined && step === steps.at(-1)) state = { ...state, awaitsAccept: true };
+    // An earlier release may have finished the steps in another order.
+    if (next !== undefined && step === remaining.at(-1)) state = { ...state, awaitsAccept: true };
     await record(state);
   }
   if (next === undefined) await runOn(region, node, ['rm', '-f', procedureFile]);

@@ -23,6 +23,8 @@ export type RollingOptions = {
   /** The administrator's shell command that installs the packages; undefined if they are installed already. */
   readonly command?: string | undefined;
   readonly reboot?: boolean | undefined;
+  /** If false, the connection poolers are not paused. */
+  readonly pause?: boolean | undefined;
   readonly switchBack?: boolean | undefined;
 };
 
@@ -49,7 +51,7 @@ export function listRollingSteps(
   const { primary, successor } = procedure;
   const switchOver = (from: string, to: string) =>
     createStep(`switchover:${to}`, `switch over to ${to}: clients wait about two seconds`, () =>
-      runCfha(region, from, ['switchover', `--to=${to}`]),
+      runCfha(region, from, switchoverWords(to, options)),
     );
   const update = (node: string) => listNodeSteps(region, procedure, { ...options, node });
   return [
@@ -65,11 +67,21 @@ export function listRollingSteps(
 const runCfha = (region: ConnectedRegion, node: string, words: readonly string[]) =>
   runOn(region, node, ['cfha', ...words, `--resource=${region.spec.cluster.resources.postgresql}`, '--yes']);
 
+const switchoverWords = (to: string, { pause }: RollingOptions): readonly string[] => [
+  'switchover',
+  `--to=${to}`,
+  ...(pause === false ? ['--no-pause'] : []),
+];
+
 /**
  * Throws if the switchover would be refused now. That refusal would otherwise come after the update of the standbys.
  */
-export async function expectSwitchoverPossible(region: ConnectedRegion, procedure: Procedure): Promise<void> {
-  const words = ['switchover', `--to=${procedure.successor}`, '--plan'];
+export async function expectSwitchoverPossible(
+  region: ConnectedRegion,
+  procedure: Procedure,
+  options: RollingOptions,
+): Promise<void> {
+  const words = [...switchoverWords(procedure.successor, options), '--plan'];
   await runCfha(region, procedure.primary, words).catch(explainSwitchoverRefusal);
 }
 

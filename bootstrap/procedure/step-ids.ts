@@ -36,7 +36,7 @@ const nodeSteps = {
 } as const;
 
 /** The steps that cfha 1.0.0 does not have. */
-const laterSteps = ['upgrade-stanza'] as const;
+const laterSteps = ['upgrade-stanza', 'point-jobs', 'backup'] as const;
 
 export type StepId = (typeof laterSteps)[number] | keyof typeof regionSteps | `${keyof typeof nodeSteps}:${string}`;
 

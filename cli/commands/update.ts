@@ -1,7 +1,7 @@
 // cfha update
 import { parseAddedSettings } from '../../backup/rules/added-settings.ts';
 import { declareCommand } from '../declaration.ts';
-import { procedureExitCodes, procedureOptions, regionFilePositional, transactionOptions } from '../options/shared.ts';
+import { nodeStopOptions, procedureExitCodes, procedureOptions, regionFilePositional } from '../options/shared.ts';
 import { declareText } from '../options/values.ts';
 
 export const updateDeclaration = declareCommand({
@@ -13,7 +13,7 @@ export const updateDeclaration = declareCommand({
   positionals: { file: regionFilePositional },
   options: {
     ...procedureOptions,
-    ...transactionOptions,
+    ...nodeStopOptions,
     command: {
       ...declareText('Shell command that root runs on each node while that node is out of the cluster'),
       defaultDescription: 'none',

@@ -93,7 +93,7 @@ export const transactionOptions = {
   },
 } as const;
 
-/** The options of `cfha restart` and `cfha standby`, which stop the primary if it runs on their node. */
+/** The options of `cfha restart`, `cfha standby` and `cfha update`, which may stop the primary. */
 export const nodeStopOptions = {
   ...transactionOptions,
   pause: {

@@ -35,6 +35,8 @@ export const nodeCalls: CallLoaders = new Map<string, () => Promise<AnyNodeCall>
   ['verify-site', async () => (await import('../../verify/sites/site-facts.ts')).siteFactsCall],
   ['verify-inventory', async () => (await import('../../verify/sites/site-facts.ts')).siteInventoryCall],
   ['node-losses', async () => (await import('../../diagnose/node-loss.ts')).nodeLossesCall],
+  ['upgrade-poolers', async () => (await import('../../update/poolers.ts')).upgradePoolersCall],
+  ['point-jobs', async () => (await import('../../update/first-backup.ts')).pointJobsCall],
   ['layout', async () => (await import('../../node/data/layout.ts')).layoutCall],
   ['clone-step', async () => (await import('../../node/data/clone.ts')).cloneStepCall],
   ['stage-copy', async () => (await import('../../node/data/clone.ts')).stageCopyCall],

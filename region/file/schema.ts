@@ -243,7 +243,7 @@ export const regionFileSchema = mapping({
   poolers: forService(
     key(
       poolersSchema.optional(),
-      'instances of PgBouncer that a switchover, a restart or `cfha standby` of the primary pauses ([clients](build/clients.md#a-switchover-without-errors))',
+      'instances of PgBouncer that a planned stop of the primary pauses ([clients](build/clients.md#a-switchover-without-errors))',
       'a switchover disconnects all clients',
     ),
   ),

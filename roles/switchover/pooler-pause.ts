@@ -8,23 +8,27 @@ import type { Report } from '../../lib/command/plan.ts';
 import { runCheckpoint } from '../../agent/act/server.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { takeFileLock } from '../../lib/host/files/file-lock.ts';
-import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { getInvokedPath } from '../../lib/host/processes/own-executable.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { findNode, findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
-import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
-import { readPoolers, withPoolerConsole, type Poolers } from '../../lib/postgres/client/pooler.ts';
-import type { Session } from '../../lib/postgres/client/session.ts';
-import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
+import { readPoolers, type Poolers } from '../../lib/postgres/client/pooler.ts';
+import {
+  callEachPoolerDatabase,
+  expectNotPaused,
+  pauseDatabase,
+  resumeDatabase,
+  testPause,
+} from '../../lib/postgres/client/pooler-databases.ts';
 import { createMonitorContext } from '../../status/collect/server/local-query.ts';
 import { regionFileAdvice } from '../../lib/region-variable.ts';
-import { transientUnitArgv } from '../../lib/host/processes/systemd.ts';
+import { executablePath } from '../../region/inventory/paths.ts';
+import { isUnitActive, isUnitActiveArgv, transientUnitArgv } from '../../lib/host/processes/systemd.ts';
 
 const lockFile = '/run/cfha-poolers/pause.lock';
 const guardUnit = 'cfha-resume-poolers.service';
 /** After this time `guardUnit` resumes the poolers, even if cfha still holds the lock. */
-const maxPauseSeconds = 100;
+export const maxPauseSeconds = 100;
 
 /** Limits the checkpoint to one minute: `runCheckpoint` gives the checkpoint a third of the time until its deadline. */
 const checkpointDeadlineMs = 180_000;
@@ -48,24 +52,13 @@ export async function checkpointBeforePause(view: View, exec: Exec, report: (lin
  * For the plan: returns what the poolers' clients will notice. Throws `OperationalError` if a pooler cannot be paused.
  */
 export async function describePause(poolers: Poolers): Promise<readonly string[]> {
-  const held: string[] = [];
-  const problems = await callEachPoolerDatabase(poolers, async (session, name, host) => {
-    await expectNotPaused(session, name);
-    const count = await countHeldSessions(session, name);
-    if (count > 0) held.push(`${count} to ${name} at ${host}`);
-  });
+  const { problems, held } = await testPause(poolers);
   throwOnPoolerProblems(problems, 'cannot be paused');
   return [
     held.length === 0
       ? `Clients of the poolers at ${poolers.addresses.join(', ')} only wait, and stay connected.`
-      : `A pool with pool_mode = session cannot pause while its clients are connected (${held.toSorted().join('; ')}). Unless they disconnect within ${poolers.wait} s, the command is cancelled. To disconnect them instead, add --no-pause.`,
+      : `A pool with pool_mode = session cannot pause while its clients are connected (${held.join('; ')}). Unless they disconnect within ${poolers.wait} s, the command is cancelled. To disconnect them instead, add --no-pause.`,
   ];
-}
-
-async function countHeldSessions({ query }: Session, name: string): Promise<number> {
-  return (await query('SHOW POOLS'))
-    .filter((row) => row['database'] === name && row['pool_mode'] === 'session')
-    .reduce((sum, row) => sum + Number(row['sv_active']), 0);
 }
 
 /**
@@ -82,29 +75,55 @@ export function createPoolerPauseToggle(
     if (paused && lock === undefined) {
       throwOnPoolerProblems(await callEachPoolerDatabase(poolers, expectNotPaused), 'cannot be paused');
       lock = await startResumeGuard(exec);
-      report(`pause the poolers: open transactions have ${poolers.wait} s to end`);
-      throwOnPoolerProblems(
-        await callEachPoolerDatabase(poolers, ({ query }, name) => query(`PAUSE ${quoteIdentifier(name)}`)),
-        'has open transactions or sessions',
-      );
+      await pauseAll(poolers, report);
     } else if (!paused && lock !== undefined) {
-      const problems = await callEachPoolerDatabase(poolers, resumeDatabase);
-      report(
-        problems.length === 0
-          ? 'resume the poolers'
-          : `a pooler is still paused (${problems.join('; ')}); ${guardUnit} repeats the attempt`,
-      );
-      if (problems.length === 0) await exec({ argv: ['systemctl', 'stop', guardUnit], timeoutMs: 10_000 });
+      await resumeAll(poolers, exec, report);
       lock.release();
       lock = undefined;
     }
   };
 }
 
+async function pauseAll(poolers: Poolers, report: (line: string) => void): Promise<void> {
+  report(`pause the poolers: open transactions have ${poolers.wait} s to end`);
+  throwOnPoolerProblems(await callEachPoolerDatabase(poolers, pauseDatabase), 'has open transactions or sessions');
+}
+
+async function resumeAll(poolers: Poolers, exec: Exec, report: (line: string) => void): Promise<void> {
+  const problems = await callEachPoolerDatabase(poolers, resumeDatabase);
+  report(
+    problems.length === 0
+      ? 'resume the poolers'
+      : `a pooler is still paused (${problems.join('; ')}); ${guardUnit} repeats the attempt`,
+  );
+  if (problems.length === 0) await exec({ argv: ['systemctl', 'stop', guardUnit], timeoutMs: 10_000 });
+}
+
+/**
+ * Pauses the poolers beyond the end of this process, until `endTimedPause` on this node or for `maxPauseSeconds`. Throws
+ * `OperationalError` if a pause fails; the caller must then end it.
+ */
+export async function beginTimedPause(poolers: Poolers, exec: Exec, report: (line: string) => void): Promise<void> {
+  await endTimedPause(poolers, exec, report);
+  throwOnPoolerProblems(await callEachPoolerDatabase(poolers, expectNotPaused), 'cannot be paused');
+  const script = `sleep ${maxPauseSeconds}; until "$0" switchover --resume-poolers; do sleep 3; done`;
+  await startGuardUnit(exec, script, executablePath);
+  await pauseAll(poolers, report);
+}
+
+/** Does nothing unless cfha has paused the poolers from this node: an administrator's own pause stays. */
+export async function endTimedPause(poolers: Poolers, exec: Exec, report: (line: string) => void): Promise<void> {
+  if (await isGuarded(exec)) await resumeAll(poolers, exec, report);
+}
+
+export async function isGuarded(exec: Exec): Promise<boolean> {
+  return isUnitActive(await exec({ argv: isUnitActiveArgv(guardUnit), timeoutMs: 10_000 }));
+}
+
 function throwOnPoolerProblems(problems: readonly string[], says: string): void {
   if (problems.length > 0)
     throw new OperationalError(
-      `a pooler ${says} (${problems.join('; ')}), so the primary was not stopped. To disconnect its clients instead, run cfha switchover, restart or standby with --no-pause`,
+      `a pooler ${says} (${problems.join('; ')}), so the primary was not stopped. To disconnect its clients instead, run cfha switchover, restart, standby or update with --no-pause`,
     );
 }
 
@@ -117,51 +136,19 @@ async function startResumeGuard(exec: Exec): Promise<{ readonly release: () => v
   if ('holder' in lock)
     throw new OperationalError(`${lock.holder} has paused the poolers. Wait until that command has finished`);
   const script = `flock --wait ${maxPauseSeconds} ${lockFile} true; exec "$0" switchover --resume-poolers`;
+  await startGuardUnit(exec, script, getInvokedPath());
+  return lock;
+}
+
+/** `script` gets the path of cfha as $0. */
+async function startGuardUnit(exec: Exec, script: string, cfha: string): Promise<void> {
   const unit = [`--unit=${guardUnit}`, '--property=Restart=on-failure', '--property=RestartSec=3'];
   const { code, stderr } = await exec({
-    argv: transientUnitArgv(unit, ['sh', '-c', script, getInvokedPath()]),
+    argv: transientUnitArgv(unit, ['sh', '-c', script, cfha]),
     timeoutMs: 10_000,
   });
   if (code !== 0)
     throw new OperationalError(`${guardUnit} does not start, so the primary was not stopped: ${stderr.trim()}`);
-  return lock;
-}
-
-/** Calls `work` for each database of each pooler at the same time, and returns the errors. */
-async function callEachPoolerDatabase(
-  poolers: Poolers,
-  work: (session: Session, database: string, host: string) => Promise<unknown>,
-): Promise<readonly string[]> {
-  const { addresses, databases, otherDatabases = [] } = poolers;
-  const calls = addresses.flatMap((host) =>
-    [...databases, ...otherDatabases].map((name) =>
-      withPoolerConsole(poolers, host, async (session) => {
-        if (databases.includes(name) || (await findDatabase(session, name)) !== undefined)
-          await work(session, name, host);
-      }).then(
-        () => [],
-        (error: unknown) => cleanLine(`${name} at ${host}: ${describeSessionFailure(error).message}`),
-      ),
-    ),
-  );
-  return (await Promise.all(calls)).flat();
-}
-
-const findDatabase = async ({ query }: Session, name: string) =>
-  (await query('SHOW DATABASES')).find((row) => row['name'] === name);
-
-const isPaused = async (session: Session, name: string): Promise<boolean> =>
-  (await findDatabase(session, name))?.['paused'] === 1;
-
-/**
- * Throws if the database is paused already. cfha would otherwise resume a database that an administrator has paused.
- */
-async function expectNotPaused(session: Session, name: string): Promise<void> {
-  if (await isPaused(session, name)) throw new Error('paused already');
-}
-
-async function resumeDatabase(session: Session, name: string): Promise<void> {
-  if (await isPaused(session, name)) await session.query(`RESUME ${quoteIdentifier(name)}`);
 }
 
 /**

@@ -20,6 +20,7 @@ export const dataAnswers = new Map<string, unknown>([
   ['measure-data', []],
   ['run-in-subscriber', ''],
   ['has-directory', true],
+  ['archive-usable', true],
   ['paths-exist', [false]],
   ['node-files', null],
   ...['write-record', 'use-backup-settings', 'discard-failed-restore'].map((name) => [name, undefined] as const),

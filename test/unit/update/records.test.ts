@@ -136,7 +136,9 @@ describe.each(runs)('%s', (...[, kind, options, steps, before]) => {
     'that cfha 1.0.0 has left after %d steps runs each other step once',
     async (count) => {
       const region = killedAfter(count);
-      for (const id of ids(steps).slice(count)) {
+      const left = ids(steps).slice(count);
+      // The statistics end after the clones, and cfha 1.0.0 has collected them before.
+      for (const id of left.toSorted((a, b) => Number(a === 'analyze') - Number(b === 'analyze'))) {
         const isAllowed = options.accept === true;
         expect((await judge(region))?.code).toBe(isAllowed ? undefined : 'PROCEDURE_UNFINISHED');
         expect(await runOneStep(region, request)).toEqual([id]);
