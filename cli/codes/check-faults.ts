@@ -111,6 +111,7 @@ export const regionCheckFaults: FaultsByCode = {
   PASSWORD_METHODS:
     'a role’s password is not stored for SCRAM, or pg_hba.conf admits other hosts with md5, password or trust',
   HEALTH_ROLE: 'cfha serve, which other hosts can reach, runs as a PostgreSQL superuser',
+  POOLERS: 'a node cannot pause a connection pooler, so a switchover, restart or update would be refused',
   PORTS_OPEN: 'a node cannot reach PostgreSQL’s port on another node, so it could not stream from there',
   REPLICATION_LOGIN: 'a node cannot log in for replication on another node, so it could not stream from there',
   REPLAY: 'a standby does not replay the WAL that it receives',

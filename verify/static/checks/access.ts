@@ -1,5 +1,5 @@
-// Checks of access to the server: its files must load, passwords must use SCRAM, and the health endpoint must not
-// connect as a superuser.
+// Checks of access to the server: its files must load, passwords must use SCRAM, the health endpoint must not
+// connect as a superuser, and the poolers must obey a pause.
 import { getOwn } from '../../../lib/own-property.ts';
 import { parameters } from '../../../meta/parameters.ts';
 import type { RegionCheck, ServerFacts } from '../facts.ts';
@@ -74,5 +74,25 @@ export const accessChecks: readonly RegionCheck[] = [
     },
     remedy:
       'run cfha apply REGION, which creates the endpoint’s role and its line in pg_hba.conf; then run cfha serve --install on the node, with the options that cfha-serve.service has now',
+  },
+  {
+    code: 'POOLERS',
+    severity: 'warning',
+    asks: 'nodes',
+    says: 'every node can pause the poolers of the region file',
+    source: 'a switchover, restart or update is refused if a pooler cannot be paused',
+    judge: ({ nodes }) => {
+      if (nodes.length === 0) return createUnknownVerdict('no node answers');
+      if (nodes.every(({ poolerObstacles }) => poolerObstacles === undefined))
+        return passCheck('no node has a list of poolers');
+      return failIfProblems(
+        nodes.flatMap(({ node, poolerObstacles = ['it has no list of poolers'] }) =>
+          poolerObstacles.map((one) => `${node}: ${one}`),
+        ),
+        'the poolers admit cfha as an administrator',
+      );
+    },
+    remedy:
+      'start PgBouncer with the file of cfha lb pgbouncer, and run cfha apply REGION. End a forgotten pause with cfha switchover --resume-poolers',
   },
 ];

@@ -16,6 +16,7 @@ import {
   operatingSystemSchema,
   readOperatingSystem,
 } from './operating-system.ts';
+import { readPoolerObstacles } from './poolers.ts';
 import { powerQuerySchema, readPowerStates } from './power-states.ts';
 import {
   awaitAll,
@@ -64,6 +65,8 @@ const answerSchema = z.object({
   ports: listOf(connectionTestSchema),
   /** The queries of the power states. */
   fencing: listOf(connectionTestSchema),
+  /** Why the poolers cannot be paused from this node; undefined without poolers. */
+  poolerObstacles: textsSchema.optional(),
   /** The output of the installed `cfha status --json`. */
   statusJson: z.string(),
 });
@@ -102,6 +105,7 @@ async function readNode(exec: Exec, request: NodeRequest): Promise<NodeAnswer> {
     software: readClusterSoftware(exec, request.agent),
     system: readOperatingSystem(exec, nodes, user),
     ports: Promise.all(instance.peers.map((host) => testPort(host, instance.port))),
+    poolerObstacles: readPoolerObstacles(),
     glibc: readOutput(exec, 'getconf', 'GNU_LIBC_VERSION'),
     services: showServices(exec),
     updates: readAutomaticUpdates(exec),
@@ -118,6 +122,7 @@ async function readNode(exec: Exec, request: NodeRequest): Promise<NodeAnswer> {
     lock: exists(`${request.tmpdir}/PGSQL.lock`),
     ports: found.ports,
     fencing: found.fencing,
+    poolerObstacles: found.poolerObstacles,
     statusJson: found.status.stdout,
     platform: {
       ...found.updates,

@@ -87,6 +87,7 @@ const onNodes: Readonly<Record<string, readonly NodeFacts[]>> = {
   SETTINGS_RUNNING: both({ pendingRestart: ['shared_buffers'] }),
   CONFIGURATION_LOADS: two({}, { configuration: { state: 'refused', because: 'could not load pg_hba.conf' } }),
   FEED_REPAIR: two({}, { feedService: { state: 'stopped', says: 'hangs' } }),
+  POOLERS: two({ poolerObstacles: [] }, { poolerObstacles: ['shop at 192.0.2.9: admin_users lacks cfha'] }),
   HEALTH_ROLE: two({}, { healthUser: 'postgres' }),
   PASSWORD_METHODS: both({ passwords: { roles: ['app'], lines: [] } }),
   SAME_DATA: two({ server: aServer({ timeline: 2 }) }),
