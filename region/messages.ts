@@ -743,6 +743,10 @@ export const preflightNotes = {
     `cfha determines these settings itself, and does not copy them from the source server: ${r.settings}`,
     'The parentheses after each setting show what determines it. If that is a key of the region file, set that key. If it is a default of cfha, a value in postgres.settings replaces it.',
   ],
+  SOURCE_DOWNTIME: (r: { size: string; duration: string; rate: string }): MessageText => [
+    `the applications will be down for about ${r.duration} to copy ${r.size} at an assumed ${r.rate}, and for some minutes to build the region`,
+    'To shorten that, run cfha bootstrap --prepare while they still work. A trial move shows your own rate.',
+  ],
   SOURCE_LEFT_BEHIND: (r: { what: string; names: string; remedy: string }): MessageText => [
     `the region does not get ${r.what}: ${r.names}`,
     `${r.remedy}.`,

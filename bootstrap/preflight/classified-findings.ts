@@ -38,10 +38,10 @@ export function reportFailedPreflight(
   findings: ClassifiedFindings,
 ): ExitCode {
   const changed = installedPackages ? 'packages were installed, and nothing else was changed' : 'nothing was changed';
-  request.printer.notes(findings);
   const heading = changedNodes
     ? 'the nodes have changed, but the rest of the file is not applied yet'
     : `the preflight failed; ${changed}`;
   request.printer.messages(`${request.file.name}: ${heading}`, findings.blocking);
+  request.printer.notes(findings);
   return changedNodes ? 1 : 2;
 }

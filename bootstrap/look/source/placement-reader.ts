@@ -17,6 +17,7 @@ import { inspectTarCall } from '../../files/source/physical/tar-inspection.ts';
 import { tryProgram } from '../../files/source/programs.ts';
 import { sourceTestSchema, type SourceTest } from '../../files/source/source-problem.ts';
 import { chooseLocation, destinationSchema, type Destination } from '../../files/source/tablespaces.ts';
+import { loginRowsSql } from './logins-sql.ts';
 import { sourcePlacementSchema, type SourcePlacement } from './placement-facts.ts';
 import { measureFiles } from './places.ts';
 
@@ -28,13 +29,8 @@ const sizesSql = `SELECT CASE WHEN oid < 16384 THEN 'bytes ' ELSE 'tablespace ' 
   || ' ' || translate(encode(textsend(pg_tablespace_location(oid)), 'base64'), chr(10), '') FROM pg_tablespace WHERE spcname <> 'pg_global';
 SELECT 'remark lost hidden settings' || chr(9) || current_user WHERE NOT EXISTS (SELECT 1 FROM pg_settings WHERE name = 'shared_preload_libraries');`;
 
-// The sessions, except those of this node's own probes, and the owners of databases. Without pg_read_all_stats, the
-// addresses are null.
 const loginsSql = `SELECT DISTINCT 'login ' || translate(encode(textsend(usename::text), 'base64') || ' ' || encode(textsend(datname::text), 'base64'), chr(10), '')
-  || ' ' || coalesce(host(client_addr), '') FROM (SELECT usename, datname, client_addr FROM pg_stat_activity
-    WHERE datname IS NOT NULL AND usename IS NOT NULL AND (usename <> session_user OR client_addr <> inet_client_addr()) AND (usename <> 'postgres' OR client_addr IS NOT NULL)
-  UNION SELECT rolname, datname, NULL FROM pg_database JOIN pg_roles r ON r.oid = datdba
-    WHERE rolcanlogin AND datallowconn AND NOT datistemplate AND 'postgres' NOT IN (rolname, datname)) logins;`;
+  || ' ' || coalesce(host(client_addr), '') FROM (${loginRowsSql}) logins;`;
 
 const dumpObstaclesSql = `SELECT 'obstacle it is a standby, so its closed database ' || datname || ' cannot be opened and read. Use the primary'
   FROM pg_database WHERE NOT datallowconn AND datconnlimit <> -2 AND datname <> 'template0' AND pg_is_in_recovery();

@@ -55,7 +55,9 @@ export async function refusal({ to }: Move, source: Source): Promise<string | un
 export async function inspect({ to }: Move, source: Source): Promise<readonly string[]> {
   const context = contextOf(to, { source });
   const hosts: Pick<Hosts, 'run'> = { run: (_, command) => localExec({ ...command, timeoutMs: 300_000 }) };
-  return listSourceContentFindings(context, await inspectSource(context, hosts as Hosts, ['db1'])).map(describeMessage);
+  const findings = listSourceContentFindings(context, await inspectSource(context, hosts as Hosts, ['db1']));
+  // Every copy has this note.
+  return findings.filter(({ code }) => code !== 'SOURCE_DOWNTIME').map(describeMessage);
 }
 
 /** Throws unless these are the messages, in this order. … stands for anything. */

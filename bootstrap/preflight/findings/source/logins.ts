@@ -11,9 +11,16 @@ import type { RegionSpec } from '../../../../region/file/schema.ts';
 
 const mostLogins = 20;
 
-export function listRefusedLoginNotes(spec: RegionSpec, logins: readonly SourceLogin[]): Message[] {
+export function findRefusedLogins<Login extends SourceLogin>(
+  spec: RegionSpec,
+  logins: readonly Login[],
+): readonly Login[] {
   const rules = listRegionRules(spec).flatMap(({ rule, isForCluster }) => (isForCluster ? [] : [rule]));
-  const refused = selectDistinct(logins).filter((login) => !mayBeAdmitted(login, rules));
+  return logins.filter((login) => !mayBeAdmitted(login, rules));
+}
+
+export function listRefusedLoginNotes(spec: RegionSpec, logins: readonly SourceLogin[]): Message[] {
+  const refused = findRefusedLogins(spec, selectDistinct(logins));
   if (refused.length === 0) return [];
   const shown = refused.slice(0, mostLogins);
   const more = refused.length > mostLogins ? ` and ${refused.length - mostLogins} more` : '';
@@ -28,7 +35,7 @@ export function listRefusedLoginNotes(spec: RegionSpec, logins: readonly SourceL
 }
 
 /** A login with an address says more than the same one without. */
-function selectDistinct(logins: readonly SourceLogin[]): readonly SourceLogin[] {
+export function selectDistinct<Login extends SourceLogin>(logins: readonly Login[]): readonly Login[] {
   const covers = (one: SourceLogin, { role, database, address = one.address }: SourceLogin): boolean =>
     isDeepStrictEqual([one.role, one.database, one.address], [role, database, address]);
   const sorted = logins.toSorted((a, b) => Number(a.address === undefined) - Number(b.address === undefined));

@@ -12,6 +12,7 @@ import {
 } from '../../../look/source/placement-facts.ts';
 import type { Message } from '../../../../region/messages.ts';
 import { findSourceLocation } from '../../../../region/file/schema.ts';
+import { listDowntimeNotes } from './downtime.ts';
 import { listRefusedLoginNotes } from './logins.ts';
 import { listRemarkNotes } from './move-notes.ts';
 
@@ -56,6 +57,7 @@ export function listPlacementFindings(context: RegionContext, { source, places }
       listPlaceFindings(host, source, isFlat ? found.map(() => found[0]) : found),
     ),
     ...(way === 'dump' ? listLockFindings(source) : []),
+    ...listDowntimeNotes(context.spec, source),
     ...listRefusedLoginNotes(context.spec, source.logins),
     ...listRemarkNotes([...source.remarks, ...left]),
   ];
