@@ -21,13 +21,17 @@ import {
   readChoices,
 } from './answers/interview.ts';
 import { readRunningCluster } from '../region/cluster-reader.ts';
-import { addChoices } from './answers/choices.ts';
+import { addChoices, type Choices } from './answers/choices.ts';
+import { addApplications, fitAnswers } from './source/applications.ts';
+import { findSourceFlagProblems, readSourceAnswers, type SourceAnswers } from './source/interview.ts';
+import type { SourceFlags } from './source/questions.ts';
 import { chooseSecret, createPrivateFile, createSecretFiles, isTaken } from './secret-files.ts';
 import { formatErrorMessage } from '../lib/host/system-error.ts';
 
 export type InitOptions = {
   readonly answers: CommandLineAnswers;
   readonly choices?: CommandLineChoices;
+  readonly source?: SourceFlags;
   readonly fromCluster: boolean;
   readonly preset?: 'manageiq' | undefined;
   /** The keys of `ssh` in the region file. */
@@ -45,12 +49,13 @@ export function schemaCommand({ out }: Output): number {
  * file exists.
  */
 export async function initCommand(options: InitOptions, terminal: InitTerminal): Promise<number> {
-  const hasChoices = Object.values(options.choices ?? {}).some((flag) => flag !== undefined);
+  const hasChoices = Object.values({ ...options.choices, ...options.source }).some((flag) => flag !== undefined);
   if (options.fromCluster && hasChoices)
     return refuse(['--from-cluster describes the cluster as it is, and takes no choice such as --tls'], terminal);
   if (options.fromCluster) return initFromCluster(options, terminal);
   const obstacle = options.output === undefined ? undefined : findOutputObstacle(options.output);
-  return obstacle === undefined ? initFromAnswers(options, terminal) : refuse([obstacle], terminal);
+  const problems = obstacle === undefined ? findSourceFlagProblems(options.source ?? {}) : [obstacle];
+  return problems.length === 0 ? initFromAnswers(options, terminal) : refuse(problems, terminal);
 }
 
 function refuse(problems: readonly string[], { err }: Output): number {
@@ -84,10 +89,29 @@ async function initFromAnswers(options: InitOptions, terminal: InitTerminal): Pr
   const isInterview = Object.values(options.answers).every((flag) => flag === undefined);
   const dialogue = isInterview ? terminal : { ...terminal, line: undefined };
   const chosen = await readChoices(options.choices ?? {}, answers, dialogue);
+  const typed = buildFile({ answers, chosen }, options);
+  const wrong = [findS3Problems(chosen), findFileProblems(answers, typed)].find((problems) => problems.length > 0);
+  return wrong === undefined ? addSourceAndWrite({ answers, chosen }, options, dialogue) : refuse(wrong, terminal);
+}
+
+type Given = Readonly<{ answers: Answers; chosen: Choices }>;
+
+function buildFile({ answers, chosen }: Given, options: InitOptions) {
   const plain = { ...addChoices(buildRegionFile(answers), chosen), ...selectSshKeys(options) };
-  const file = options.preset === undefined ? plain : { ...plain, postgres: spellOutManageiqKeys(plain.postgres) };
-  const wrong = [findS3Problems(chosen), findFileProblems(answers, file)].find((problems) => problems.length > 0);
-  return wrong === undefined ? writeNewRegion(file, options, dialogue) : refuse(wrong, terminal);
+  return options.preset === undefined ? plain : { ...plain, postgres: spellOutManageiqKeys(plain.postgres) };
+}
+
+async function addSourceAndWrite(given: Given, options: InitOptions, terminal: InitTerminal): Promise<number> {
+  const source = await readSourceAnswers(options.source ?? {}, dirname(options.output ?? '.'), terminal);
+  if ('problems' in source) return refuse(source.problems, terminal);
+  const { survey } = source;
+  const answers = survey === undefined ? given.answers : fitAnswers(given.answers, survey);
+  const base = buildFile({ ...given, answers }, options);
+  const sourced = { ...base, postgres: { ...base.postgres, ...source.keys } };
+  const { file, notes } = survey === undefined ? { file: sourced, notes: [] } : addApplications(sourced, survey);
+  const problems = findFileProblems(answers, file);
+  if (problems.length > 0) return refuse(problems, terminal);
+  return writeNewRegion({ ...source, file, notes: [...source.notes, ...notes] }, options, terminal);
 }
 
 /**
@@ -103,17 +127,22 @@ function listUnaskedRisks({ mode, tls }: CommandLineChoices): readonly string[] 
 }
 
 /** Writes the region file and, unless that goes to standard output, the password files beside it. */
-function writeNewRegion(file: Readonly<Record<string, unknown>>, options: InitOptions, terminal: InitTerminal): number {
+function writeNewRegion(
+  { file, notes, typedPassword }: SourceAnswers & { file: Readonly<Record<string, unknown>> },
+  options: InitOptions,
+  terminal: InitTerminal,
+): number {
   const risks = terminal.line === undefined ? listUnaskedRisks(options.choices ?? {}) : [];
   const text = formatCommentedFile(file, [
     'Each password is alone in a file with mode 0600, beside this one.',
-    ...(options.output === undefined ? risks.map((risk) => `${risk}.`) : []),
+    ...(options.output === undefined ? [...notes, ...risks].map((risk) => `${risk}.`) : []),
   ]);
   const code = writeRegionFile(text, options, terminal);
   if (code !== 0 || options.output === undefined) return code;
   try {
     const steps = [
-      ...createSecretFiles(file, dirname(options.output), terminal),
+      ...createSecretFiles(file, dirname(options.output), terminal, typedPassword),
+      ...notes,
       ...risks,
       ...('backup' in file ? [] : ['Before production, add the key backup: this region takes no backups']),
       `Run cfha bootstrap ${quoted(options.output)} --plan`,

@@ -16,6 +16,7 @@ const remarks: ReadonlyMap<string, string> = new Map([
   ['fencing.hosts', 'the names in the fence device'],
   ['fencing.delay', 'seconds; twice the time that a device needs to switch off'],
   ['postgres.memory', 'sizes shared_buffers and work_mem'],
+  ['postgres.source', 'the old server; it must admit this user from the nodes'],
   ['postgres.clients', 'the owner may connect from here'],
   ['monitoring', 'status and metrics over HTTP'],
 ]);

@@ -5,9 +5,13 @@ import { getOwn } from '../../lib/own-property.ts';
 import { declareCommand } from '../declaration.ts';
 import { commaListOption, declareSwitch, declareText } from '../options/values.ts';
 import { choices, type Choice } from '../../init/answers/choices.ts';
+import { sourceQuestions } from '../../init/source/questions.ts';
 
 const answerOptions: object = Object.fromEntries(
-  Object.values({ ...questions, ...choices }).map((question) => [question.flag, declareAnswerOption(question)]),
+  Object.values({ ...questions, ...choices, ...sourceQuestions }).map((question) => [
+    question.flag,
+    declareAnswerOption(question),
+  ]),
 );
 
 const fileOptions = {
@@ -43,6 +47,7 @@ export const initDeclaration = declareCommand({
       'a management board for each node',
     ],
     ['cfha init --fence-agent watchdog --quorum arbiter=10.77.0.3 -o region.yaml', 'two nodes without a fence device'],
+    ['cfha init --source postgres@10.77.0.50 -o region.yaml', 'also read the applications of an existing server'],
     ['cfha init --preset manageiq -o region.yaml', 'answer questions, and add the keys for ManageIQ'],
     ['cfha init --from-cluster -o region.yaml', 'describe the running cluster; on a node, as root'],
   ],
@@ -61,7 +66,15 @@ export const initDeclaration = declareCommand({
     const { fromCluster, preset, output } = options;
     const { out, err, line } = terminal();
     return initCommand(
-      { answers, choices: readFlags(choices, options), ssh, fromCluster, preset, output },
+      {
+        answers,
+        choices: readFlags(choices, options),
+        source: readFlags(sourceQuestions, options),
+        ssh,
+        fromCluster,
+        preset,
+        output,
+      },
       { out, err, line, hasInputEnded, askSecret: secretInput.ask },
     );
   },

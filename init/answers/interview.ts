@@ -64,7 +64,7 @@ const maxAttempts = 3;
  * Asks up to `maxAttempts` times until the answer is valid, so that a typing error does not discard the other answers.
  * Returns the last answer; undefined without a terminal, and at the end of the input.
  */
-async function askQuestion(
+export async function askQuestion(
   question: CheckedQuestion,
   terminal: InitTerminal,
   attempt = 1,

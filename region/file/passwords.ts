@@ -214,7 +214,7 @@ function askForPassword(key: string, here: SecretInput): string | Problem {
   };
 }
 
-function readSecretFile(file: string, folder: string): SingleSecretResult {
+export function readSecretFile(file: string, folder: string): SingleSecretResult {
   const read = readPrivateFile(resolveConfiguredPath(folder, file));
   const text: UnusableSecret | string = 'problem' in read ? read : parsePassword(read.text);
   if (typeof text === 'string') return { text };

@@ -79,7 +79,7 @@ describe('the choices of cfha init', () => {
   });
 
   it('lead to a file that bootstrap reads, with private and distinct secrets', async () => {
-    const typed = [...Object.values(answers), 'snyc', '', '', 's3://bucket/a/b', s3, '', '', '/dev/sdc'];
+    const typed = [...Object.values(answers), 'snyc', '', '', 's3://bucket/a/b', s3, '', '', '/dev/sdc', ''];
     const { text } = await init({ answers: noFlags }, typed);
     expect(parseRegionFile(read('region.yaml'), folder)).toMatchObject({
       spec: {

@@ -35,6 +35,7 @@ async function answerQuestions(bare: Stage): Promise<Stage> {
     ['Monitoring:', ''],
     ['Memory for', ''],
     ['Place of the WAL', '/dev/wal'],
+    ['Existing server', ''],
     ['password of the fence device', secret],
   ] as const;
   const command = `${bare.cfha} init --ssh-identity ${bare.testbed.layout.key} -o ${folder}/region.yaml`;

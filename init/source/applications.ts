@@ -1,0 +1,105 @@
+// Derives the keys that let the applications of an existing server into a new region. Pure.
+import { findRefusedLogins, selectDistinct } from '../../bootstrap/preflight/findings/source/logins.ts';
+import { findValueAt } from '../../lib/config-file/yaml-file.ts';
+import { cleanLine } from '../../lib/host/foreign-text.ts';
+import { isInNetwork } from '../../lib/host/network/address.ts';
+import { findAddressOverlap } from '../../region/access/rule-overlap.ts';
+import { regionFileSchema, type RegionSpec } from '../../region/file/schema.ts';
+import { databaseName, roleName } from '../../region/file/schema/names.ts';
+import { questions, type Answers } from '../answers/questions.ts';
+import type { SourceSurvey } from './survey.ts';
+
+const isRole = (name: string): boolean => roleName.safeParse(name).success;
+const isDatabase = (name: string): boolean => databaseName.safeParse(name).success;
+
+/** A database of the role postgres moves too, but has no entry in a region file. */
+const listOwnedDatabases = ({ databases }: SourceSurvey) =>
+  databases.filter(({ name, owner }) => isDatabase(name) && isRole(owner));
+
+/** Replaces the proposed database and owner by those of the server. Any other answer stays. */
+export function fitAnswers(answers: Answers, survey: SourceSurvey): Answers {
+  const candidates = listOwnedDatabases(survey).filter(({ mayLogIn }) => mayLogIn);
+  const isOpen =
+    answers.database === questions.database.usual && !survey.databases.some(({ name }) => name === answers.database);
+  const isOwnerOpen = answers.owner === questions.owner.usual;
+  const found = candidates.find(({ name, owner }) =>
+    isOpen ? isOwnerOpen || owner === answers.owner : name === answers.database,
+  );
+  if (found === undefined) return answers;
+  return { ...answers, database: found.name, owner: isOwnerOpen ? found.owner : answers.owner };
+}
+
+/** Appends to the lists that a preset has begun. `notes`: what the administrator has to decide. */
+export function addApplications<File extends { postgres: object }>(
+  file: File,
+  survey: SourceSurvey,
+): { file: File; notes: readonly string[] } {
+  const spec = regionFileSchema.safeParse(file).data;
+  if (spec === undefined) return { file, notes: [] };
+  const { lists, notes } = deriveLists(spec, survey);
+  const keys = Object.entries(lists).flatMap(([name, list]) =>
+    list.length === 0 ? [] : [[name, [findValueAt(file.postgres, [name]) ?? [], list].flat()] as const],
+  );
+  return { file: { ...file, postgres: { ...file.postgres, ...Object.fromEntries(keys) } }, notes };
+}
+
+function deriveLists(spec: RegionSpec, survey: SourceSurvey) {
+  const { database: main, replication } = spec.postgres;
+  const owned = listOwnedDatabases(survey).filter(
+    ({ name, owner }) => name !== main.name && owner !== replication.user,
+  );
+  const refused = findRefusedLogins(spec, selectDistinct(survey.logins));
+  const logins = refused.filter(
+    ({ role, database }) => isRole(role) && (isDatabase(database) || database === 'postgres'),
+  );
+  const names = new Set([...owned.map(({ owner }) => owner), ...logins.map(({ role }) => role)]);
+  const mayNotLogIn = (role: string) => owned.some(({ owner, mayLogIn }) => owner === role && !mayLogIn);
+  const lists = {
+    databases: owned.map(({ name, owner }) => ({ name, owner })),
+    roles: [...names]
+      .filter((name) => name !== main.owner && name !== replication.user)
+      .map((name) => ({ name, ...(mayNotLogIn(name) && { login: false }) })),
+    access: listRules(spec, logins),
+  };
+  const left = refused.filter((login) => !logins.includes(login)).map(({ role, database }) => `${role} to ${database}`);
+  return {
+    lists,
+    notes: [
+      ...listOwnerNotes(spec, survey),
+      ...(left.length === 0
+        ? []
+        : [
+            cleanLine(
+              `Give these logins other names, as a region file cannot admit them: ${[...new Set(left)].join(', ')}`,
+              1000,
+            ),
+          ]),
+    ],
+  };
+}
+
+function listOwnerNotes({ postgres: { database } }: RegionSpec, { databases }: SourceSurvey): readonly string[] {
+  const owner = databases.find(({ name }) => name === database.name)?.owner;
+  if (owner === database.owner) return [];
+  const found =
+    owner === undefined ? `has no database ${database.name}` : `has ${owner} as the owner of ${database.name}`;
+  return [cleanLine(`Check postgres.database: the old server ${found}`)];
+}
+
+/** A session in a client network admits that whole network, because the application's other hosts may be idle now. */
+function listRules({ postgres: { clients } }: RegionSpec, logins: SourceSurvey['logins']) {
+  const rules = logins.flatMap(({ role, database, address }) => {
+    const networks = clients.filter((network) => address === undefined || isInNetwork(address, network));
+    return (address !== undefined && networks.length === 0 ? [address] : networks).map((from) => ({
+      database,
+      role,
+      address: from,
+    }));
+  });
+  // A region file may have no rule that an earlier one hides.
+  const hides = (first: (typeof rules)[number], second: (typeof rules)[number]): boolean =>
+    first.database === second.database &&
+    first.role === second.role &&
+    (first.address === second.address || findAddressOverlap(first.address, second.address) === 'all');
+  return rules.filter((rule, n) => !rules.slice(0, n).some((earlier) => hides(earlier, rule)));
+}

@@ -1,0 +1,120 @@
+// Asks for an existing database server, reads it, and proposes the way of its move.
+import { resolve } from 'node:path';
+import { formatUrlHost } from '../../lib/host/network/address.ts';
+import { readSecretFile } from '../../region/file/passwords.ts';
+import { askQuestion, canAsk, type InitTerminal } from '../answers/interview.ts';
+import type { Choice } from '../answers/choices.ts';
+import { isTaken } from '../secret-files.ts';
+import {
+  findServerProblems,
+  findVersionProblems,
+  parseServer,
+  sourceQuestions,
+  type SourceFlags,
+} from './questions.ts';
+import { surveySource, type SourceServer, type SourceSurvey } from './survey.ts';
+
+/** `keys`: those below `postgres`. `typedPassword`: one that the server has accepted, and that no file has yet. */
+export type SourceAnswers = Readonly<{
+  keys: object;
+  notes: readonly string[];
+  survey?: SourceSurvey | undefined;
+  typedPassword?: string | undefined;
+}>;
+
+export function findSourceFlagProblems({ server = 'none', passwordFile, version }: SourceFlags): readonly string[] {
+  const problems = [...findServerProblems(server), ...(version === undefined ? [] : findVersionProblems(version))];
+  const isAlone = passwordFile !== undefined && parseServer(server) === undefined;
+  return problems.length === 0 && isAlone ? ['--source-password-file needs --source'] : problems;
+}
+
+async function ask(choice: Choice, findProblems: (answer: string) => readonly string[], terminal: InitTerminal) {
+  if (!canAsk(terminal)) return undefined;
+  terminal.err(`\n${choice.explains}\n`);
+  return askQuestion({ ...choice, findProblems }, terminal);
+}
+
+/** `folder`: that of the region file. */
+export async function readSourceAnswers(
+  flags: SourceFlags,
+  folder: string,
+  terminal: InitTerminal,
+): Promise<SourceAnswers | { problems: readonly string[] }> {
+  const answer = flags.server ?? (await ask(sourceQuestions.server, findServerProblems, terminal)) ?? 'none';
+  const server = parseServer(answer);
+  const problems = findServerProblems(answer);
+  if (problems.length > 0) return { problems };
+  if (server === undefined) return { keys: buildVersionKey(flags.version), notes: [] };
+  return describeMove(server, { ...flags, folder }, terminal);
+}
+
+const buildVersionKey = (version: string | undefined): object =>
+  version === undefined ? {} : { version: Number(version) };
+
+async function describeMove(
+  server: SourceServer,
+  { passwordFile: file = sourceQuestions.passwordFile.unasked, folder, ...flags }: SourceFlags & { folder: string },
+  terminal: InitTerminal,
+): Promise<SourceAnswers | { problems: readonly string[] }> {
+  const password = readPassword({ file, folder }, terminal);
+  if ('problems' in password) return password;
+  const survey = await surveyOrExplain(server, password.stored ?? password.typed, terminal);
+  const version = flags.version ?? (await askVersion(survey, terminal));
+  const problems = findVersionConflicts(version, survey);
+  if (problems.length > 0) return { problems };
+  const source = chooseWay({ ...server, password: { file } }, survey, version);
+  const keys = { ...buildVersionKey(version), source };
+  return { keys, notes: listMoveNotes(survey), survey, typedPassword: survey && password.typed };
+}
+
+function readPassword(
+  { file, folder }: Readonly<Record<'file' | 'folder', string>>,
+  terminal: InitTerminal,
+): { stored?: string; typed?: string | undefined } | { problems: readonly string[] } {
+  if (isTaken(resolve(folder, file))) {
+    const read = readSecretFile(file, folder);
+    if ('problem' in read)
+      return { problems: [`the source’s password: given ${read.problem.given}; expected ${read.problem.expected}`] };
+    return 'text' in read ? { stored: read.text } : {};
+  }
+  const typed = canAsk(terminal) ? terminal.askSecret?.('Type that user’s password (not shown)') : undefined;
+  return { typed: typed === '' ? undefined : typed };
+}
+
+async function surveyOrExplain(server: SourceServer, password: string | undefined, { err }: InitTerminal) {
+  const found = await surveySource(server, password);
+  if (!('problem' in found)) return found;
+  const place = `${formatUrlHost(server.address)}:${server.port}`;
+  err(`cfha: this host cannot read the server at ${place} (${found.problem}), so the file lacks its applications\n`);
+  return undefined;
+}
+
+/** Proposes the server's own version. Returns undefined if that is unknown or too old: bootstrap then chooses. */
+async function askVersion(survey: SourceSurvey | undefined, terminal: InitTerminal): Promise<string | undefined> {
+  const usual = String(survey?.major);
+  if (findVersionProblems(usual).length > 0) return undefined;
+  return (
+    (await ask({ ...sourceQuestions.version, usual }, (one) => findVersionConflicts(one, survey), terminal)) ?? usual
+  );
+}
+
+function findVersionConflicts(version: string | undefined, survey: SourceSurvey | undefined): readonly string[] {
+  if (version === undefined) return [];
+  const isOlder = survey !== undefined && Number(version) < survey.major;
+  return isOlder
+    ? [`the region cannot have an earlier version than the old server, which has ${survey.major}`]
+    : findVersionProblems(version);
+}
+
+/** A dump suits every version, so it is also the way for a server that could not be read. */
+function chooseWay(login: object, survey: SourceSurvey | undefined, version: string | undefined): object {
+  const canClone = survey?.isSuperuser === true && String(survey.major) === version;
+  return canClone ? { clone: { ...login, follow: true } } : { dump: login };
+}
+
+function listMoveNotes(survey: SourceSurvey | undefined): readonly string[] {
+  if (survey === undefined) return ['Add the applications that the plan names to postgres.roles and postgres.access'];
+  return survey.isSuperuser
+    ? ['Check postgres.access: it admits the owners of databases, and the roles that are connected now']
+    : ['Name a superuser in postgres.source.dump: this user can neither dump the server nor see all its clients'];
+}

@@ -1,0 +1,60 @@
+import { expect, it } from '@jest/globals';
+import { findFileProblems } from '../../../init/answers/answer-problems.ts';
+import { buildRegionFile, questions, type Answers } from '../../../init/answers/questions.ts';
+import { addApplications, fitAnswers } from '../../../init/source/applications.ts';
+import { parseServer } from '../../../init/source/questions.ts';
+
+const answers = Object.fromEntries(Object.entries(questions).map(([name, { example }]) => [name, example])) as Answers;
+const survey = {
+  major: 15,
+  isSuperuser: true,
+  databases: [
+    { name: 'archive', owner: 'keeper', mayLogIn: false },
+    { name: 'redmine', owner: 'redmine', mayLogIn: true },
+    { name: 'zabbix', owner: 'zabbix', mayLogIn: true },
+  ],
+  logins: [
+    { role: 'redmine', database: 'redmine', address: '10.77.0.5' },
+    { role: 'report', database: 'redmine', address: '192.0.2.7' },
+    { role: 'postgres', database: 'zabbix', address: '10.77.0.9' },
+    { role: 'zabbix', database: 'zabbix', address: '10.77.0.6' },
+    { role: 'zabbix', database: 'zabbix', address: '10.77.0.7' },
+    { role: 'zabbix', database: 'zabbix', address: undefined },
+  ],
+};
+
+it.each([
+  ['10.0.0.1', { user: 'postgres', address: '10.0.0.1', port: 5432 }],
+  ['admin@10.0.0.1:5433', { user: 'admin', address: '10.0.0.1', port: 5433 }],
+  ['fd00::1', { user: 'postgres', address: 'fd00::1', port: 5432 }],
+  ['[fd00::1]:5433', { user: 'postgres', address: 'fd00::1', port: 5433 }],
+  ['10.0.0.1:0', undefined],
+  ['admin:secret@10.0.0.1', undefined],
+])('cfha init reads the server %s', (text, server) => expect(parseServer(text)).toEqual(server));
+
+it.each([
+  [{}, 'redmine', 'redmine'],
+  [{ database: 'zabbix' }, 'zabbix', 'zabbix'],
+  [{ owner: 'zabbix' }, 'zabbix', 'zabbix'],
+  [{ database: 'zabbix', owner: 'other' }, 'zabbix', 'other'],
+  [{ database: 'new' }, 'new', 'cloudforms'],
+])('the source replaces only the proposed answers: %j', (given, database, owner) =>
+  expect(fitAnswers({ ...answers, ...given }, survey)).toMatchObject({ database, owner }),
+);
+
+it('admits the applications of the source, and names the login that no rule can admit', () => {
+  const { file, notes } = addApplications(buildRegionFile(fitAnswers(answers, survey)), survey);
+  expect(file.postgres).toMatchObject({
+    databases: [
+      { name: 'archive', owner: 'keeper' },
+      { name: 'zabbix', owner: 'zabbix' },
+    ],
+    roles: [{ name: 'keeper', login: false }, { name: 'zabbix' }, { name: 'report' }],
+    access: [
+      { database: 'redmine', role: 'report', address: '192.0.2.7' },
+      { database: 'zabbix', role: 'zabbix', address: '10.77.0.0/24' },
+    ],
+  });
+  expect(notes).toEqual([expect.stringMatching(/: postgres to zabbix$/)]);
+  expect(findFileProblems(answers, file)).toEqual([]);
+});
