@@ -14,8 +14,8 @@ import { buildCallCommand, defineNodeCall, parseCallAnswer } from '../../lib/hos
 import { OperationalError, type Argv, type Exec, type Result } from '../../lib/host/processes/exec.ts';
 import { describeSystemError } from '../../lib/host/system-error.ts';
 import { parseServerOptions } from '../../lib/postgres/settings/config-files.ts';
-import { parseConfigText } from '../../lib/postgres/settings/config-text.ts';
 import { getUserName } from '../../node/data/places.ts';
+import { addCfhaInclude } from '../../node/data/settings-files.ts';
 
 const testSchema = z.object({
   bindir: z.string(),
@@ -154,8 +154,7 @@ function arrangeFiles(view: string, { instance, newFiles }: ConfigurationTest): 
   makePrivateDirectory(dirname(main));
   const text = instance === undefined ? '' : readSettings(config);
   if (instance !== undefined) linkEntries(view, dirname(config));
-  const addsInclude = newFiles !== undefined && !includesCfhaConf(text);
-  placeScratchEntry(main, { text: addsInclude ? `${text}\ninclude_if_exists 'cfha.conf'\n` : text });
+  placeScratchEntry(main, { text: newFiles === undefined ? text : addCfhaInclude(text) });
   if (newFiles === undefined) return main;
   placeScratchEntry(`${dirname(main)}/cfha.conf`, { text: newFiles.settings });
   placeScratchEntry(`${dirname(main)}/pg_hba.conf`, { text: newFiles.access });
@@ -169,9 +168,6 @@ function readSettings(config: string): string {
     'problem' in found ? `${config} ${found.problem}` : `${config}: No such file or directory`,
   );
 }
-
-const includesCfhaConf = (text: string): boolean =>
-  parseConfigText(text).some(({ name, value }) => /^include(_if_exists)?$/.test(name) && value === 'cfha.conf');
 
 function linkEntries(view: string, directory: string): void {
   // `requireNoSkippedFile` notices what is missing from a directory that cannot be listed.

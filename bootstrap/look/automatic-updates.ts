@@ -1,32 +1,5 @@
-// Finds programs that restart or update the cluster's services by themselves: needrestart, unattended-upgrades and
-// dnf-automatic.
-import type { ScriptOutput } from '../../lib/host/processes/script-output.ts';
+// Judges whether automatic updates (node/facts/automatic-updates.ts) endanger the cluster's services. Pure.
 import type { AutomaticUpdates } from '../../node/facts/automatic-updates.ts';
-
-export type { AutomaticUpdates };
-
-export const automaticUpdatesScript = `if command -v needrestart >/dev/null; then
-  echo "needrestart $(timeout 10 perl -e 'our %nrconf = (restart => "i", override_rc => {}); do "/etc/needrestart/needrestart.conf";
-    my @left = grep { my $unit = $_; !grep { $unit =~ $_ && !$nrconf{override_rc}{$_} } keys %{$nrconf{override_rc}} } @ARGV;
-    print join " ", $nrconf{restart} // "i", @left' corosync.service pacemaker.service pcsd.service 2>/dev/null)"
-fi
-# The value is an interval: days, or "always". 0 disables the updates.
-if command -v unattended-upgrade >/dev/null && timeout 10 apt-config shell v APT::Periodic::Unattended-Upgrade 2>/dev/null | grep -q "='[1-9a]"; then
-  echo "upgrades apt $(timeout 10 apt-config dump Unattended-Upgrade::Package-Blacklist 2>/dev/null | sed -n 's/^Unattended-Upgrade::Package-Blacklist:: "\\(.*\\)";$/\\1/p' | tr '\\n' ' ')"
-fi
-if systemctl -q is-enabled dnf-automatic-install.timer 2>/dev/null || { systemctl -q is-enabled dnf-automatic.timer 2>/dev/null && grep -Eqi '^[[:space:]]*apply_updates[[:space:]]*=[[:space:]]*(yes|true|1|on)' /etc/dnf/automatic.conf; }; then
-  echo "upgrades dnf $(sed -n 's/^[[:space:]]*exclude\\(pkgs\\)\\{0,1\\}[[:space:]]*=//p' /etc/dnf/dnf.conf | tr ',\\n' '  ')"
-fi
-`;
-
-export function parseAutomaticUpdates(answer: ScriptOutput): AutomaticUpdates {
-  const [mode, ...units] = answer.one('needrestart')?.match(/\S+/g) ?? [];
-  const [by, ...except] = answer.one('upgrades')?.match(/\S+/g) ?? [];
-  return {
-    needrestart: mode === undefined ? undefined : { mode, units },
-    upgrades: by === undefined ? undefined : { by, except },
-  };
-}
 
 /**
  * Returns a description of the problem if needrestart would restart systemd units of the cluster after an update. In

@@ -28,7 +28,8 @@ import type { Message } from '../../region/messages.ts';
 import { selectStartersForData } from '../look/postgres-starters.ts';
 import { findSourceLocation } from '../../region/file/schema.ts';
 import { findPackaging } from '../../lib/postgres/packagings.ts';
-import { listAutomaticInstallations, listAutomaticRestarts, type AutomaticUpdates } from '../look/automatic-updates.ts';
+import { listAutomaticInstallations, listAutomaticRestarts } from '../look/automatic-updates.ts';
+import type { AutomaticUpdates } from '../../node/facts/automatic-updates.ts';
 import { listFormerAddressFindings } from '../nodes/former-address.ts';
 import { listNodeRoleFindings } from './node-roles.ts';
 

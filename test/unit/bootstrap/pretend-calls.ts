@@ -6,9 +6,8 @@ import type { NodeCall } from '../../../lib/host/node-calls/call.ts';
 export function called(run: readonly string[]): { program: string; args: readonly string[] } {
   const words = run[0] === 'env' ? run.slice(run.indexOf('--') + 1) : run;
   const [program = '', , , script = ''] = words;
-  if (program === 'timeout' && words[5] === 'node-call') return called(words.slice(4));
   if (script === 'keep-sbd') return called(words.slice(5));
-  if (program === 'timeout') return called(words.slice(2));
+  if (program === 'timeout') return called(words.slice(words[1] === '-k' ? 4 : 2));
   if (words[1] === 'node-call') return { program: words[2] ?? '', args: words.slice(3) };
   return program === 'sh'
     ? { program: script, args: words.slice(4) }

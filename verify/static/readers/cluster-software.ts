@@ -7,6 +7,7 @@ import { readText } from '../../../lib/host/files/disk.ts';
 import { encodeLosslessly } from '../../../lib/host/files/lossless-text.ts';
 import { findTarget, isPresent, leadsToFile } from '../../../lib/host/files/tree.ts';
 import type { Exec } from '../../../lib/host/processes/exec.ts';
+import { recordOf } from '../../../lib/record-schema.ts';
 import { corosyncLinksArgv } from '../../../lib/pacemaker/corosync/links.ts';
 import { listSupportedPackagings } from '../../../lib/postgres/packagings.ts';
 import { isOwnAgent } from '../../../meta/agent-names.ts';
@@ -30,7 +31,7 @@ export const clusterSoftwareSchema = z.object({
   corosync: valuesSchema,
   /** The state of Corosync's links to the other nodes. */
   links: listOf(connectionTestSchema),
-  units: z.record(z.string(), unitFactsSchema),
+  units: recordOf(unitFactsSchema),
   runsSbd: z.boolean().optional(),
   /** The user that runs cfha-serve.service; undefined if that unit is not enabled. */
   healthUser: z.string().optional(),

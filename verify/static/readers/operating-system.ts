@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { exists, readText } from '../../../lib/host/files/disk.ts';
 import type { User } from '../../../lib/host/identity.ts';
 import type { Exec } from '../../../lib/host/processes/exec.ts';
+import { recordOf } from '../../../lib/record-schema.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { readInterfaces, resolveNames } from '../../../node/facts/network.ts';
 import { awaitAll, listOf, readOutput, textsSchema, valuesSchema } from './programs.ts';
@@ -12,7 +13,7 @@ export const operatingSystemSchema = z.object({
   synchronised: z.boolean().optional(),
   addresses: listOf(z.object({ device: z.string(), address: z.string() })),
   /** The IP addresses to which each node's name resolves on this node. */
-  names: z.record(z.string(), textsSchema),
+  names: recordOf(textsSchema),
   /** MAC addresses by device. */
   macs: valuesSchema,
   /**

@@ -1,6 +1,7 @@
 // What the readers of verify share: the output of a program that a node may lack, and the result of a test.
 import { z } from 'zod';
 import type { Argv, Exec } from '../../../lib/host/processes/exec.ts';
+import { recordOf } from '../../../lib/record-schema.ts';
 
 /**
  * The result of one attempt by a node to reach another node or a fence device, or to restore a WAL segment. `says` is
@@ -17,7 +18,7 @@ export const reportTest = (to: string, problem: string | undefined): ConnectionT
 
 export const listOf = <Item extends z.ZodType>(item: Item) => z.array(item).readonly();
 export const textsSchema = listOf(z.string());
-export const valuesSchema = z.record(z.string(), z.string()).readonly();
+export const valuesSchema = recordOf(z.string());
 
 /** Returns the trimmed output, whatever the exit code; empty if the program is missing. */
 export async function readOutput(exec: Exec, ...argv: Argv): Promise<string> {
@@ -29,7 +30,9 @@ export async function readUserName(exec: Exec, uid: number): Promise<string> {
 }
 
 /** Awaits the properties of an object, whose work runs at the same time. */
-export async function awaitAll<T extends object>(work: T): Promise<{ [Key in keyof T]: Awaited<T[Key]> }> {
-  const entries = Object.entries(work).map(async ([key, value]): Promise<unknown[]> => [key, await value]);
+export async function awaitAll<T extends Record<string, unknown>>(
+  work: T,
+): Promise<{ [Key in keyof T]: Awaited<T[Key]> }> {
+  const entries = Object.entries(work).map(async ([key, value]) => [key, await value] as const);
   return Object.fromEntries(await Promise.all(entries)) as { [Key in keyof T]: Awaited<T[Key]> };
 }
