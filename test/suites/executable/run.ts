@@ -6,6 +6,7 @@ import { cases } from '../../harness/agent/interruption/actions.ts';
 import { listInterruptions } from '../../harness/agent/interruption/interrupted.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
+import { nodeCallCases } from './node-calls.ts';
 import { brokenStops, deadServer, overTcp, secrets, slowStartup } from './properties.ts';
 import { atTerminal } from './terminal.ts';
 
@@ -18,6 +19,7 @@ await runSuite({
     slowStartup,
     secrets,
     atTerminal,
+    ...nodeCallCases,
   ],
   play: onServers({ prefix: join(tmpdir(), 'cfe-'), jobs: 3, open: (rig) => rig }),
 });
