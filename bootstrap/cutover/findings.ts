@@ -33,7 +33,7 @@ export function listMoveFindings(context: RegionContext, facts: Facts): Message[
   return old.limitsSlots ? [] : [{ code: 'SOURCE_SLOTS_UNLIMITED', address: getLogin(context).address }];
 }
 
-/** From here on the copies may be the only complete data, so only the cutover goes on. */
+/** From here on the copies may be the only complete data, so only the cutover may continue. */
 function listLateFindings(context: RegionContext, facts: Facts): Message[] {
   if (context.move === 'cutover') return [];
   if (!hasMovedIn(context, facts))

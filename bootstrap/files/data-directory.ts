@@ -1,19 +1,12 @@
 // Names the user of a data directory, and builds the commands that edit its configuration files as that user.
 import { buildGoalCall, type NodeCall } from '../../lib/host/node-calls/call.ts';
 import type { Argv } from '../../lib/host/processes/exec.ts';
-import { configValuesFunction } from '../../lib/postgres/settings/config-scripts.ts';
 
 /** The user of the operating system that owns the data directory and runs PostgreSQL. */
 export const serviceUser = 'postgres';
 
 /** `cfha remove` disables a line of PostgreSQL's files with this prefix, also the first line of cfha.conf. */
 export const removedLinePrefix = '# cfha remove: ';
-
-/** The shell function `include_cfha_conf FILE` makes a postgresql.conf include cfha.conf, unless it does so already. */
-export const includeCfhaConfFunction = `${configValuesFunction}include_cfha_conf() {
-  config_values 'include|include_if_exists' <"$1" | grep -qx '[a-z_]* cfha[.]conf' || printf "\\n%s\\n" "include_if_exists 'cfha.conf'" >>"$1"
-}
-`;
 
 /**
  * Returns the command that makes a call of node/data/settings-files.ts as the service user, for at most 60 s. Without

@@ -7,7 +7,7 @@ import { fingerprintFile, draftSuffix } from '../../lib/host/files/transfer.ts';
 import { defineNodeCall } from '../../lib/host/node-calls/call.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 
-/** The kernel lets nobody write to a program that runs, so the file that is hashed is the one that is copied. */
+/** The kernel lets no process write to a program that runs, so the file that is hashed is the one that is copied. */
 const ownFile = '/proc/self/exe';
 
 export const installOwnCall = defineNodeCall({

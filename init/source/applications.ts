@@ -29,7 +29,7 @@ export function fitAnswers(answers: Answers, survey: SourceSurvey): Answers {
   return { ...answers, database: found.name, owner: isOwnerOpen ? found.owner : answers.owner };
 }
 
-/** Appends to the lists that a preset has begun. `notes`: what the administrator has to decide. */
+/** Appends to the lists that a preset has started. `notes`: what the administrator has to decide. */
 export function addApplications<File extends { postgres: object }>(
   file: File,
   survey: SourceSurvey,

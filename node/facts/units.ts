@@ -21,14 +21,3 @@ export async function readUnitProperties(
     .map((block) => new Map([...block.matchAll(/^(\w+)=(.*)$/gm)].map(([, key = '', value = '']) => [key, value])))
     .filter((unit) => unit.has('Id'));
 }
-
-/** Returns the state of each unit, by its full name. */
-export async function readUnits(exec: Exec, units: readonly string[]): Promise<Readonly<Record<string, UnitFacts>>> {
-  const found = await readUnitProperties(exec, units, ['ActiveState', 'UnitFileState']);
-  return Object.fromEntries(
-    found.map((unit) => [
-      unit.get('Id') ?? '',
-      { active: unit.get('ActiveState') === 'active', enabled: unit.get('UnitFileState') === 'enabled' },
-    ]),
-  );
-}

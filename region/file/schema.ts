@@ -14,7 +14,6 @@ import {
   address,
   hostName,
   network,
-  nodeName,
   prefixLengthKey,
   vipNetworkKey,
   virtualIp,
@@ -31,10 +30,11 @@ import {
   trueOrFalse,
   valueList,
 } from '../../lib/config-file/values.ts';
+import { nodeSchema } from './schema/node.ts';
 import { postgresSchema } from './schema/postgres.ts';
 import { resetConnectionsKey, resourcesSchema, storageTimeoutKey, walFetchTimeoutKey } from './schema/cluster.ts';
-import { routeSchema, storageSchema, type MountKeys } from './schema/storage.ts';
-import { nodeTlsSchema, tlsSchema } from './schema/tls.ts';
+import { storageSchema, type MountKeys } from './schema/storage.ts';
+import { tlsSchema } from './schema/tls.ts';
 import { monitoringSchema } from './schema/monitoring.ts';
 import { poolersSchema } from './schema/poolers.ts';
 import { maintenanceSchema, scanSchema } from '../../lib/jobs/settings.ts';
@@ -42,36 +42,6 @@ import { regionBackupSchema } from './schema/repository.ts';
 import { declareTurnOffKey } from '../../lib/config-file/turn-off-key.ts';
 
 const [firstCode = '', ...moreCodes] = acceptableCodes;
-
-const nodeSchema = mapping({
-  name: key(nodeName, 'the node’s name in Pacemaker: the host’s name, as `uname -n` prints it'),
-  address: key(address, 'the host’s own address; all nodes have IPv4 addresses, or all have IPv6 addresses'),
-  second_address: key(
-    address.optional(),
-    'address in another network, for a second ring of Corosync; on all nodes or on none',
-    'one ring',
-  ),
-  role: key(
-    oneOf(['standby', 'reader']).optional(),
-    'standby: the node may be promoted; reader: it is never promoted and never synchronous',
-    'standby',
-  ),
-  replay_delay: key(
-    duration('seconds', [1, 604_800]).optional(),
-    'seconds by which a reader replays each commit late, so that it still has data that were deleted by mistake',
-    'no delay',
-  ),
-  routes: key(
-    valueList(routeSchema, 'a list of routes, each { to, via }', [0, 20]).default([]),
-    'static routes of this node, for example to the NFS server of the WAL archive',
-    'none',
-  ),
-  tls: key(
-    nodeTlsSchema.optional(),
-    'your own certificate for this node; on all nodes or on none ([TLS](build/access-and-tls.md#tls))',
-    'none',
-  ),
-});
 
 export const regionFileSchema = mapping({
   region: key(

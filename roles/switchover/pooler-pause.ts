@@ -22,7 +22,7 @@ import {
 } from '../../lib/postgres/client/pooler-databases.ts';
 import { createMonitorContext } from '../../status/collect/server/local-query.ts';
 import { regionFileAdvice } from '../../lib/region-variable.ts';
-import { executablePath } from '../../region/inventory/paths.ts';
+import { executablePath } from '../../meta/executable-path.ts';
 import { isUnitActive, isUnitActiveArgv, transientUnitArgv } from '../../lib/host/processes/systemd.ts';
 
 const lockFile = '/run/cfha-poolers/pause.lock';

@@ -49,7 +49,7 @@ const sessionOptions = formatSessionOptions({
 });
 
 // Switches off the time limits that only some versions have.
-const noTimeoutsScript = `\\o /dev/null
+const noTimeoutsSql = `\\o /dev/null
 SELECT set_config(name, '0', false) FROM pg_settings WHERE name IN ('lock_timeout', 'transaction_timeout', 'idle_session_timeout');
 \\o`;
 
@@ -97,7 +97,7 @@ export function trySql(
   variables: Readonly<Record<string, string>> = {},
 ): Promise<Result> {
   const assignments = Object.entries(variables).map(([name, value]) => `\\set ${name} '${escapeBytes(value, '\\x')}'`);
-  const input = [noTimeoutsScript, ...assignments, sql, ''].join('\n');
+  const input = [noTimeoutsSql, ...assignments, sql, ''].join('\n');
   return tryClient(client, database, ['psql', '-XAtq', '-v', 'ON_ERROR_STOP=1', '-f', '-'], { input });
 }
 

@@ -130,7 +130,7 @@ async function hashAs(exec: Exec, name: string, paths: readonly string[] = []): 
   return user === undefined ? [] : asServiceUser(user, () => hashFiles(paths));
 }
 
-/** Returns who may read a file for root: nobody else if only root can change its path (docs/decisions/0019). */
+/** Returns who may read a file for root: root itself if only root can change its path (docs/decisions/0019). */
 function findReader(path: string): 'root' | 'hacluster' | 'service user' {
   if (path.startsWith(`${hiddenOptionsFolder}/`)) return 'hacluster';
   return readOrUndefined(() => isRootControlledPath(path)) === true ? 'root' : 'service user';

@@ -35,7 +35,7 @@ shift 2
 for folder; do
   file=$(mktemp "$folder/cfha.XXXXXXXXXX") || continue
   exec 9<"$file"; rm -f -- "$file"; copy=/proc/$$/fd/9
-  if chmod 0700 "$copy" && [ -x "$copy" ] && fallocate --posix --length "$bytes" "$copy"; then
+  if chmod 0700 "$copy" && [ -x "$copy" ] && [ $(($(stat -f -c '%a * %S' "$folder"))) -ge "$bytes" ]; then
     printf '%s\\n' "$copy" "$(readlink "$copy")" held
     exec cat >/dev/null
   fi
@@ -80,7 +80,8 @@ export function addNodeCalls(host: string, connection: Connection): ExecWithInpu
 }
 
 async function placeCopy(host: string, connection: Connection, executable: string): Promise<Copy | Result> {
-  const { size } = statSync(executable);
+  // The copy takes at most half of the free space, which the host's own programs need too.
+  const size = 2 * statSync(executable).size;
   const holder = await connection.hold(['sh', '-c', holderScript, 'cfha', String(size), machine(), ...copyFolders]);
   if ('refused' in holder) {
     if (holder.code === otherMachineCode)

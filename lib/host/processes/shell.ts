@@ -29,14 +29,8 @@ export function formatCommandLine(argv: readonly string[]): string {
  * it sends it. The exit code is that of the last program.
  */
 export function pipelineArgv(...programs: readonly Argv[]): Argv {
+  // shellcheck disable=all -- each word is quoted
   return ['sh', '-c', programs.map(formatCommandLine).join(' | ')];
-}
-
-/** Returns the lines of a shell script that set these variables. */
-export function formatAssignments(variables: Readonly<Record<string, string>>): string {
-  return Object.entries(variables)
-    .map(([name, value]) => `${name}=${quoted(value)}\n`)
-    .join('');
 }
 
 /**

@@ -55,6 +55,7 @@ export function formatTablespaceMapping(location: string, into: string): string 
 export function addTablespaceMappings(argv: Argv, mappings: readonly string[]): Argv {
   if (mappings.every((one) => one.isWellFormed())) return [...argv, ...mappings];
   const bytes = [...encodeLosslessly(mappings.join('\0'))].map((byte) => `\\${byte.toString(8).padStart(3, '0')}`);
+  // shellcheck disable=SC2059 -- the format has the octal escapes
   return ['sh', '-c', 'printf "$0" | xargs -0 -x -n 1000000 "$@"', bytes.join(''), ...argv];
 }
 

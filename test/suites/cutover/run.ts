@@ -117,7 +117,7 @@ const buildCase = (
 
 await runSuite({
   cases: [
-    buildCase('follow: a move is given up, begun again, survives a broken stream, and loses no row', followAndMove, {
+    buildCase('follow: a move is given up, started again, survives a broken stream, and loses no row', followAndMove, {
       mode: 'sync',
       level: 'release',
       covers: ['cutover', 'cutover --plan', 'cutover --abort'],

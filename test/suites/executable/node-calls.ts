@@ -64,7 +64,7 @@ const hosts: readonly (readonly [name: string, setUp: string, work: (host: Host)
   [
     'a host without room says so',
     emptyFolders('size=1m', '/var/tmp', '/run', '/tmp', '/usr/sbin'),
-    (host) => rejects(measure(host), /cfha cannot run on db1: none of \/var\/tmp.* has 1\d\d(\.\d)? MB of room/),
+    (host) => rejects(measure(host), /cfha cannot run on db1: none of \/var\/tmp.* has [\d.]+ MB of room/),
   ],
   [
     'a host of another architecture says so',

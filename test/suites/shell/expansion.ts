@@ -52,21 +52,9 @@ function expandCall(callee: ts.Node, args: readonly ts.Node[], scope: Scope): st
     case 'quoted':
     case 'formatCommandLine':
       return unknownValue;
-    case 'formatAssignments':
-      return args
-        .flatMap((variables) => listKeys(variables, scope.checker))
-        .map(({ name }) => `${name}=$(value)\n`)
-        .join('');
     default:
       return expandResult(callee, args, scope);
   }
-}
-
-/** The type of what a function returns has the keys, even if the function is declared to return a record. */
-function listKeys(object: ts.Node, checker: ts.TypeChecker): readonly ts.Symbol[] {
-  const called = ts.isCallExpression(object) ? resolve(object.expression, checker) : object;
-  const result = ts.isFunctionDeclaration(called) ? findResult(called) : undefined;
-  return checker.getTypeAtLocation(result ?? object).getProperties();
 }
 
 const findResult = ({ body }: ts.FunctionLikeDeclaration): ts.Node | undefined =>

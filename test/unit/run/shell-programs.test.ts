@@ -11,7 +11,7 @@ it.each([
   ['in a table', `const all = { a: 'sync', b: 'date' }; run('sh', '-c', all[key])`, ['sync', 'date']],
   ['by its name', 'const step = { script: `kill ${pid}` }', ['kill ${$}']],
   ['by its syntax', `const text = 'ls 2>/dev/null'`, ['ls 2>/dev/null']],
-  ['with its variables', `formatAssignments({ a: 1 }) + 'echo "$a"'`, ['a=$(value)\necho "$a"']],
+
   ['without a text, if the sources do not show it', `run(['sh', '-c', readText(path)])`, [undefined]],
 ])('a shell program is found %s', (_, source, texts) => expect(find(source).map(({ text }) => text)).toEqual(texts));
 

@@ -25,7 +25,7 @@ export async function findTablespaceObstacle(source: Client): Promise<string | u
 }
 
 // Only this view has settings that no loaded library defines.
-const customSettingsScript = String.raw`\pset fieldsep '\037'
+const customSettingsSql = String.raw`\pset fieldsep '\037'
 \pset recordsep '\036'
 SELECT name, setting FROM pg_file_settings WHERE name LIKE '%.%' ORDER BY seqno`;
 
@@ -33,7 +33,7 @@ SELECT name, setting FROM pg_file_settings WHERE name LIKE '%.%' ORDER BY seqno`
 async function readServerSettings(source: Client, isSuperuser: boolean): Promise<string> {
   const replication = { ...source, connection: `${source.connection} replication=1`, env: { PGOPTIONS: '' } };
   const all = await tryClient(replication, '', ['psql', '-XAtq', '-F', '\x1f', '-R', '\x1e', '-c', 'SHOW ALL']);
-  return `${expectSuccess(all)}\x1e${isSuperuser ? await runSql(source, 'postgres', customSettingsScript) : ''}`;
+  return `${expectSuccess(all)}\x1e${isSuperuser ? await runSql(source, 'postgres', customSettingsSql) : ''}`;
 }
 
 /** The service user's call that fills the empty data directory, and verifies each file. */

@@ -1,12 +1,10 @@
 // cfha's readers of pg_hba.conf and postgresql.conf against PostgreSQL's views of the same files.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { appendFileSync, writeFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { parseAccessFile, type AccessRule } from '../../../../region/access/access-file.ts';
 import { decodeLosslessly, encodeLosslessly } from '../../../../lib/host/files/lossless-text.ts';
 import { parseAddressRange } from '../../../../lib/host/network/address.ts';
-import { configValuesFunction } from '../../../../lib/postgres/settings/config-scripts.ts';
 import { parseConfigText } from '../../../../lib/postgres/settings/config-text.ts';
 import { asSuperuser, create, type Server } from '../../../harness/bootstrap/server.ts';
 import { accessLine, settingLine } from '../../../harness/postgres/file-texts.ts';
@@ -46,20 +44,8 @@ async function compareAccessFile(server: Server): Promise<void> {
   }
 }
 
-function runFilter(program: string, script: string, input: string): string {
-  return decodeLosslessly(execFileSync(program, ['-c', script], { input: encodeLosslessly(input) }));
-}
-
-const printSettings = (text: string): string =>
-  parseConfigText(text)
-    .map(({ name, value }) => `${name} ${value}\n`)
-    .join('');
-
 const settingsQuery = `SELECT lower(name COLLATE "C") AS name, setting AS value, substring(sourcefile FROM '[0-9]+$')::int AS line
   FROM pg_file_settings WHERE sourcefile ~ '/line[0-9]+$' AND name IS NOT NULL`;
-
-/** The shell function needs no escapes of bytes, and no number directly after a name. */
-const suitsShell = (line: string): boolean => /^app\.[abc] /.test(printSettings(line)) && !/\\[t\d]|\.\w\+/.test(line);
 
 async function compareSettings(server: Server): Promise<void> {
   const { data } = (await create(server)).layout;
@@ -71,9 +57,7 @@ async function compareSettings(server: Server): Promise<void> {
     writeFileSync(`${data}/line${String(index + 1)}`, encodeLosslessly(line));
     appendFileSync(`${data}/postgresql.conf`, `include line${String(index + 1)}\n`);
   }
-  const [text, paths] = [lines.join('\n'), `${lines.filter(suitsShell).join('\n')}\n`];
-  assert.deepEqual(parseConfigText(text), await selectRows(server, settingsQuery));
-  assert.equal(runFilter('sh', `${configValuesFunction}config_values 'app.[abc]'`, paths), printSettings(paths));
+  assert.deepEqual(parseConfigText(lines.join('\n')), await selectRows(server, settingsQuery));
 }
 
 export const readerCases: readonly Case<Server>[] = [

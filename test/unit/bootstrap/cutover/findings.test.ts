@@ -74,7 +74,7 @@ describe('a cutover', () => {
     ['an earlier run has stopped the old server', factsOf(down, stopped)],
     ['the stopped server has come back as a standby', factsOf({ ...primary, isStandby: true }, complete)],
     ['the first node has its data', factsOf(down, complete, 'ours')],
-  ])('goes on if %s', (_, facts) => expect(say('cutover', facts)).toBe(''));
+  ])('continues if %s', (_, facts) => expect(say('cutover', facts)).toBe(''));
 
   it.each([
     [/SOURCE_UNUSABLE.*connection refused/, factsOf(down, following)],
