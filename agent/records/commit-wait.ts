@@ -13,13 +13,15 @@ const rootOwner = { uid: 0, gid: 0 };
 const buildPath = ({ stateFolder, resource }: RecordLocation): string =>
   join(stateFolder, `${encodeURIComponent(resource)}.commits-wait`);
 
-export const haveCommitsWaited = (location: RecordLocation): boolean => exists(buildPath(location));
+/** The record outlasts a switchover, and so a later change of the region's mode. */
+export const haveCommitsWaited = (call: RecordLocation & Pick<AgentCall, 'parameters'>): boolean =>
+  call.parameters.rep_mode === 'sync' && exists(buildPath(call));
 
 /** Only reports depend on this record, so a failure stops no action. */
 export function recordCommitWait(location: RecordLocation, waits: boolean): StepOutcome {
   try {
     if (!waits) deleteFile(buildPath(location));
-    else if (!haveCommitsWaited(location)) {
+    else if (!exists(buildPath(location))) {
       makeDirectory(location.stateFolder, { ...rootOwner, mode: 0o700 });
       replaceFile(buildPath(location), '', { ...rootOwner, mode: 0o600 });
     }

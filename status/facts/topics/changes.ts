@@ -20,7 +20,12 @@ export type NodeChanges = Readonly<z.infer<typeof schema>>;
 
 export const changesTopic: Topic<NodeChanges> = { name: 'changes', subject: 'the record of changes', schema };
 
-export type WorkFacts = Readonly<{ running: readonly Work[]; unfinished: Work | undefined; losses?: readonly Loss[] }>;
+export type WorkFacts = Readonly<{
+  running: readonly Work[];
+  unfinished: Work | undefined;
+  /** Undefined if no node has published its record, as without a watcher. */
+  losses?: readonly Loss[] | undefined;
+}>;
 
 /** A node with an older cfha is left out. */
 export function listNodeChanges(measurements: Measurements): readonly (NodeChanges & { readonly node: string })[] {
@@ -39,6 +44,6 @@ export function combineWork(nodes: readonly NodeChanges[], own: readonly Work[])
   return {
     running: [...latest.values()].filter(({ outcome }) => outcome === undefined),
     unfinished: nodes.flatMap(({ unfinished }) => unfinished ?? []).find(isAgreed),
-    losses: combineLosses(nodes.flatMap(({ losses }) => losses ?? [])),
+    losses: nodes.length === 0 ? undefined : combineLosses(nodes.flatMap(({ losses }) => losses ?? [])),
   };
 }

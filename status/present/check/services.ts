@@ -77,12 +77,14 @@ export const services = {
     says: 'no failover has discarded commits since the last cfha confirm-loss',
     warning: '0',
     rights: clusterReaders,
-    measure: ({ status: { discarded = [] } }) =>
-      createMeasurement(
-        'ok',
-        discarded.map(({ says }) => says).join('; ') || 'none',
-        createFigure('losses', discarded.length),
-      ),
+    measure: ({ status: { discarded } }) =>
+      discarded === undefined
+        ? createMeasurement('unknown', 'no watcher has published the record of losses')
+        : createMeasurement(
+            'ok',
+            discarded.map(({ says }) => says).join('; ') || 'none',
+            createFigure('losses', discarded.length),
+          ),
   },
   disks: {
     says: 'every disk that a failover needs has free space and inodes, on all nodes',

@@ -15,6 +15,8 @@ import { parseOpenCommitList } from '../../../lib/postgres/wal/waldump.ts';
 import { confirmLossCommand } from '../../../roles/confirm-loss.ts';
 import { formatStatus } from '../../../status/present/status-text.ts';
 import { buildStatusJson } from '../../../status/report/status-json.ts';
+import { combineWork } from '../../../status/facts/topics/changes.ts';
+import { services } from '../../../status/present/check/services.ts';
 import { deriveRegion } from '../../../status/judge/region.ts';
 import { reportOnRegion } from '../../../status/report/region-status.ts';
 import { aView } from '../roles/pretend-view.ts';
@@ -56,6 +58,16 @@ describe('discarded WAL', () => {
     const item = { id: '000000000001', revision: 0, sequence: 0, discarded: aLoss() };
     const excerpts = Array.from({ length: 199 }, (_, n) => ({ id: `${1e11 + n}`, revision: 0, sequence: n + 1 }));
     expect(mergeItems([item, ...excerpts])).toEqual([item, ...excerpts.slice(-150)]);
+  });
+
+  it('is unknown to cfha check, and not absent, where no node has published its record', () => {
+    const check = (nodes: Parameters<typeof combineWork>[0]) => {
+      const work = combineWork(nodes, []);
+      const region = deriveRegion(aView(), { local: undefined, fencing: [], now: new Date(), work });
+      const status = buildStatusJson(region, reportOnRegion(region));
+      return services.discarded.measure({ status } as Parameters<typeof services.discarded.measure>[0]).state;
+    };
+    expect([check([]), check([{ digest: '', sequence: 0, running: [] }])]).toEqual(['unknown', 'ok']);
   });
 
   it('is reported by a region that works, and changes no exit code', () => {
