@@ -36,7 +36,8 @@ export const recoveryMetrics = {
     type: 'gauge',
     help: 'Commits that a rejoin has discarded, until cfha confirm-loss; the label has their times and the place of their WAL',
     label: 'loss',
-    read: (checkResult) => listSamples(selectStatus(checkResult)?.discarded, 'loss', (one) => [one.says, one.commits]),
+    read: (checkResult) =>
+      listSamples(selectStatus(checkResult)?.discarded ?? undefined, 'loss', (one) => [one.says, one.commits]),
   },
   cfha_failover_last_phase_seconds: {
     type: 'gauge',

@@ -30,8 +30,10 @@ export function formatStatus(status: StatusObject, { columns, verbose = false }:
 }
 
 /** Returns true if the status has no finding, and no work is scheduled or under way. */
-export function isCalm({ code, problems, warnings, schedule, work = [], discarded = [] }: StatusObject): boolean {
-  return code === 0 && problems.length + warnings.length + work.length + discarded.length === 0 && schedule == null;
+export function isCalm({ code, problems, warnings, schedule, work = [], discarded }: StatusObject): boolean {
+  return (
+    code === 0 && problems.length + warnings.length + work.length + (discarded?.length ?? 0) === 0 && schedule == null
+  );
 }
 
 function leaveOutEvidence({ brief, ...status }: StatusObject): StatusObject {
@@ -79,7 +81,7 @@ export function listAnswers(status: StatusObject): readonly StatusLine[] {
 const listWork = ({ work = [] }: StatusObject, wanted: string): readonly string[] =>
   work.filter(({ state }) => state === wanted).map(({ says }) => says);
 
-const listLosses = ({ discarded = [] }: StatusObject): readonly string[] => discarded.map(({ says }) => says);
+const listLosses = ({ discarded }: StatusObject): readonly string[] => discarded?.map(({ says }) => says) ?? [];
 
 const addCode = (line: string, code: string | null): string => (code === null ? line : `${line} [${code}]`);
 

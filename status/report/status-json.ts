@@ -39,7 +39,7 @@ export function buildStatusJson(facts: Region, status: RegionStatus) {
     loss_bytes: status.lossBytes,
     change: change && { phase: change.phase, node: change.node, says: change.says },
     work: listWorkJson(facts.work),
-    ...(facts.work?.losses && { discarded: listLossesJson(facts) }),
+    discarded: facts.work?.losses && listLossesJson(facts),
     problems,
     warnings,
     conditions: status.judgement.verdicts.map(buildCondition),

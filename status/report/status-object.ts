@@ -72,7 +72,7 @@ export const statusSchema = z.looseObject({
   loss_bytes: z.number().nullable(),
   change: z.object({ phase: z.string(), node: z.string(), says: z.string().optional() }).nullable(),
   work: z.array(z.looseObject({ state: z.string(), command: z.string(), by: z.string(), says: z.string() })).optional(),
-  discarded: z.array(lossSchema).optional(),
+  discarded: z.array(lossSchema).nullish(),
   problems: z.array(problemSchema),
   warnings: z.array(problemSchema).default([]),
   nodes: z.array(nodeSchema),

@@ -78,7 +78,7 @@ export const services = {
     warning: '0',
     rights: clusterReaders,
     measure: ({ status: { discarded } }) =>
-      discarded === undefined
+      discarded == null
         ? createMeasurement('unknown', 'no watcher has published the record of losses')
         : createMeasurement(
             'ok',

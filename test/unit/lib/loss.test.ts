@@ -65,7 +65,8 @@ describe('discarded WAL', () => {
       const work = combineWork(nodes, []);
       const region = deriveRegion(aView(), { local: undefined, fencing: [], now: new Date(), work });
       const status = buildStatusJson(region, reportOnRegion(region));
-      return services.discarded.measure({ status } as Parameters<typeof services.discarded.measure>[0]).state;
+      return services.discarded.measure({ status } as unknown as Parameters<typeof services.discarded.measure>[0])
+        .state;
     };
     expect([check([]), check([{ digest: '', sequence: 0, running: [] }])]).toEqual(['unknown', 'ok']);
   });
