@@ -7,6 +7,7 @@ import { createTemporaryDirectory } from '../../lib/host/files/directories.ts';
 import { isDirectory, makeDirectory, replaceFile } from '../../lib/host/files/disk.ts';
 import { removeIfEmpty } from '../../lib/host/files/tree.ts';
 import type { User } from '../../lib/host/identity.ts';
+import { requireUser } from '../../lib/host/identity.ts';
 import { buildCallCommand, type NodeCall } from '../../lib/host/node-calls/call.ts';
 import { runChecked, succeeds } from '../../lib/host/processes/checked.ts';
 import { OperationalError, type Argv, type Exec } from '../../lib/host/processes/exec.ts';
@@ -18,7 +19,6 @@ import type { RegionContext } from '../context.ts';
 import { serviceUser } from '../files/data-directory.ts';
 import type { Facts } from '../look/facts.ts';
 import { formatAccess, getCredentials } from '../repository/files.ts';
-import { requireUser } from '../storage/user-directory.ts';
 import type { BackupPlace } from './backup-source.ts';
 
 const mountSchema = z.object({ from: z.string(), type: z.string(), options: z.string() });
@@ -70,7 +70,7 @@ const root = { uid: 0, gid: 0 };
 /** Runs on the node, as root. Throws `OperationalError` if the place cannot be opened. */
 export async function withPlace<T>(view: View, exec: Exec, use: (place: OpenPlace) => Promise<T>): Promise<T> {
   expectPrivateMounts();
-  const user = await requireUser(exec, serviceUser);
+  const user = await requireUser(serviceUser, exec);
   const work = createTemporaryDirectory('/run/cfha-view.', { ...root, mode: 0o700 });
   try {
     await runChecked(exec, ['mount', '-n', '-t', 'tmpfs', '-o', 'mode=755', 'cfha', work]);

@@ -3,12 +3,12 @@ import { dirname } from 'node:path';
 import * as z from 'zod';
 import { isRootControlledPath } from '../../lib/host/files/as-owner.ts';
 import { exists, listDirectory } from '../../lib/host/files/disk.ts';
-import { execAs } from '../../lib/host/identity.ts';
+import { requireUser, execAs } from '../../lib/host/identity.ts';
 import { defineNodeCall } from '../../lib/host/node-calls/call.ts';
 import { OperationalError, type Argv, type Exec } from '../../lib/host/processes/exec.ts';
 import { selinuxTypes } from '../../lib/postgres/selinux.ts';
 import { recordOf } from '../../lib/record-schema.ts';
-import { makeUserDirectory, requireUser } from './user-directory.ts';
+import { makeUserDirectory } from './user-directory.ts';
 import { askProgram } from '../../lib/host/processes/ask.ts';
 import { runChecked } from '../../lib/host/processes/checked.ts';
 import { listParents } from '../../node/facts/mounts.ts';
@@ -157,7 +157,7 @@ export const labelDirectoryCall = defineNodeCall({
   request: z.object({ type: z.string(), pattern: z.string(), folder: z.string(), user: z.string() }),
   answer: z.void(),
   run: async ({ type, pattern, folder, user: name }, { exec }) => {
-    const user = await requireUser(exec, name);
+    const user = await requireUser(name, exec);
     // If restorecon ran as root, the owner could add a symbolic link during the run and get any file relabelled.
     const runAsOwner = (path: string, argv: Argv) =>
       runChecked(isRootControlledPath(path) ? exec : execAs(user, exec), argv);

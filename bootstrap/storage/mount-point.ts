@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { isRootControlledPath } from '../../lib/host/files/as-owner.ts';
 import { createTemporaryDirectory, removeOwnDirectory } from '../../lib/host/files/directories.ts';
 import { createFile, exists, listDirectory, makeDirectory, realPath } from '../../lib/host/files/disk.ts';
-import { execAs, findUser } from '../../lib/host/identity.ts';
+import { requireUser, execAs, findUser } from '../../lib/host/identity.ts';
 import { defineNodeCall } from '../../lib/host/node-calls/call.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { appendSystemLine } from '../../lib/host/system-files/foreign-file.ts';
@@ -13,7 +13,6 @@ import { findNameOfId, readRights } from '../../node/facts/owners.ts';
 import { isBlockDevice } from './block-device.ts';
 import { askProgram } from '../../lib/host/processes/ask.ts';
 import { runChecked, succeeds } from '../../lib/host/processes/checked.ts';
-import { requireUser } from './user-directory.ts';
 
 export const mountPointFactsSchema = z
   .object({
@@ -147,7 +146,7 @@ export const ownMountPointCall = defineNodeCall({
       throw new OperationalError(
         `${at} is in a directory that users other than root can write to, so cfha does not change its owner`,
       );
-    const user = await requireUser(exec, name);
+    const user = await requireUser(name, exec);
     // chmod succeeds only for the owner, and always reaches the file server. stat would report the cached old owner for
     // a minute after a change on the file server.
     const chmod = ['chmod', '--', mode, at] as const;

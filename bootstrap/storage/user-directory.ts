@@ -1,14 +1,8 @@
 // Creates a private directory for the service user, on a node.
 import { isRootControlledPath } from '../../lib/host/files/as-owner.ts';
 import { isDirectory, makeDirectory } from '../../lib/host/files/disk.ts';
-import { execAs, findUser, type User } from '../../lib/host/identity.ts';
+import { execAs, type User } from '../../lib/host/identity.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
-
-export async function requireUser(exec: Exec, name: string): Promise<User> {
-  const user = await findUser(name, exec);
-  if (user === undefined) throw new OperationalError(`the user ${name} does not exist`);
-  return user;
-}
 
 /** Leaves an existing directory as it is. Root creates it only if no other user can change the path. */
 export async function makeUserDirectory(exec: Exec, path: string, user: User): Promise<void> {

@@ -3,18 +3,19 @@
 import * as z from 'zod';
 import { isLink, placeLink } from '../../lib/host/files/tree.ts';
 import { withUmask } from '../../lib/host/files/umask.ts';
+import { requireUser } from '../../lib/host/identity.ts';
 import { defineNodeCall } from '../../lib/host/node-calls/call.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { requireUnused } from '../../node/data/places.ts';
 import { attachWal, measureWal, removeWal, requireWalRoom } from '../../node/data/wal-volume.ts';
-import { makeUserDirectory, requireUser } from '../storage/user-directory.ts';
+import { makeUserDirectory } from '../storage/user-directory.ts';
 import { hasUnfinishedWal, walPlacesSchema } from './volume-facts.ts';
 
 export const createWalVolumeCall = defineNodeCall({
   name: 'create-wal-volume',
   request: z.object({ volume: z.string(), user: z.string() }),
   answer: z.void(),
-  run: async ({ volume, user }, { exec }) => makeUserDirectory(exec, volume, await requireUser(exec, user)),
+  run: async ({ volume, user }, { exec }) => makeUserDirectory(exec, volume, await requireUser(user, exec)),
 });
 
 /** Removes the WAL of an interrupted run, as the service user. */

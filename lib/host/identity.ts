@@ -25,6 +25,13 @@ export async function findUser(name: string, exec: Exec): Promise<User | undefin
   return local ?? findPasswdEntry((await exec({ argv: ['getent', 'passwd', name], timeoutMs: 5000 })).stdout, name);
 }
 
+/** Like `findUser`, but throws `OperationalError` for a user who does not exist. */
+export async function requireUser(name: string, exec: Exec): Promise<User> {
+  const user = await findUser(name, exec);
+  if (user === undefined) throw new OperationalError(`the user ${name} does not exist`);
+  return user;
+}
+
 /** Returns the ids of a user's groups, from /etc/group. The user's primary group comes first. */
 export function listGroups(user: User): readonly number[] {
   const lines = readFileSync('/etc/group', 'utf8')
@@ -61,8 +68,7 @@ export function becomeUser(user: User): boolean {
 
 /** Like `becomeUser`, with the groups of a directory service too. Throws `OperationalError` for an unknown user. */
 export async function continueAs(name: string, exec: Exec): Promise<void> {
-  const user = await findUser(name, exec);
-  if (user === undefined) throw new OperationalError(`the user ${name} does not exist`);
+  const user = await requireUser(name, exec);
   if (process.geteuid?.() !== 0) return; // such a process has no rights to give up
   // initgroups(3) also finds the groups of a directory service, as runuser does. The types of Node.js lack it.
   (process as unknown as { initgroups: (user: string, group: number) => void }).initgroups(name, user.gid);

@@ -6,17 +6,11 @@ import { asPathOwner, asServiceUser, isRootControlledPath } from '../../lib/host
 import { removeDirectoryTree } from '../../lib/host/files/directories.ts';
 import { exists, isDirectory, makeDirectory } from '../../lib/host/files/disk.ts';
 import { emptyDirectory, findEntry, movePath } from '../../lib/host/files/tree.ts';
-import { execAs, findUser, type User } from '../../lib/host/identity.ts';
+import { execAs, requireUser, type User } from '../../lib/host/identity.ts';
 import { defineNodeCall, type NodeTools } from '../../lib/host/node-calls/call.ts';
-import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { formatErrorMessage } from '../../lib/host/system-error.ts';
 import { expectSuccess, extractErrors } from '../../lib/postgres/client/libpq/stderr.ts';
-
-async function requireUser(name: string, exec: Exec): Promise<User> {
-  const user = await findUser(name, exec);
-  if (user === undefined) throw new OperationalError(`the user ${name} does not exist`);
-  return user;
-}
 
 /** Makes a missing directory for the user. An existing one stays as it is. */
 export function makeMissingDirectory(path: string, user: User, mode: number): void {

@@ -16,7 +16,7 @@ import {
   listMatching,
   movePath,
   removeFile,
-  setMode,
+  changeMode,
 } from '../../lib/host/files/tree.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
 import { defineNodeCall } from '../../lib/host/node-calls/call.ts';
@@ -58,7 +58,7 @@ function keepCopy(file: string): void {
 function makePrivate(file: string, change = (text: string): string => text): void {
   if (!isPresent(file)) createMark(file);
   const text = readSettingsFile(file);
-  if (isOwned(file) && change(text) === text) setMode(file, 0o600);
+  if (isOwned(file) && change(text) === text) changeMode(file, 0o600);
   else putText(file, change(text), 0o600);
 }
 

@@ -1,10 +1,10 @@
 // Measures the file system that has a directory, or that will have it once it is created.
-import { readFileSync, realpathSync, statfsSync, statSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { readFileSync, realpathSync, statfsSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { z } from 'zod';
+import { findNearestDirectory } from '../../lib/host/files/tree.ts';
 import { defineNodeCall } from '../../lib/host/node-calls/call.ts';
 import { parseMountTable } from '../../lib/host/storage/mount-table.ts';
-import { getErrorCode } from '../../lib/host/system-error.ts';
 
 export const fileSystemSchema = z
   .object({
@@ -36,16 +36,6 @@ export function measureFileSystem(path: string): FileSystem {
   const { point = '/', kind = '', options = [] } = mounts.at(-1) ?? {};
   const room = { bytes: bsize * blocks, freeBytes: bsize * bavail, inodes: files, freeInodes: ffree };
   return { at, mountPoint: point, kind, readOnly: options.includes('ro'), ...room };
-}
-
-function findNearestDirectory(path: string): string {
-  try {
-    if (statSync(path).isDirectory()) return path;
-  } catch (error) {
-    // NFS may keep root out of a directory.
-    if (path === '/' || !['ENOENT', 'ENOTDIR', 'EACCES'].includes(getErrorCode(error) ?? '')) throw error;
-  }
-  return findNearestDirectory(dirname(path));
 }
 
 export const fileSystemCall = defineNodeCall({

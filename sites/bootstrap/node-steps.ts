@@ -2,10 +2,10 @@
 import { dirname } from 'node:path';
 import * as z from 'zod';
 import { serviceUser } from '../../bootstrap/files/data-directory.ts';
-import { requireUser } from '../../bootstrap/storage/user-directory.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { exists } from '../../lib/host/files/disk.ts';
 import { isPresent } from '../../lib/host/files/tree.ts';
+import { requireUser } from '../../lib/host/identity.ts';
 import { defineNodeCall } from '../../lib/host/node-calls/call.ts';
 import { runChecked } from '../../lib/host/processes/checked.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -23,7 +23,7 @@ export const archiveFolderCall = defineNodeCall({
   run: async ({ directory, mark }, { exec }) => {
     if (exists(mark))
       throw new OperationalError(`this site has had an archive in ${directory}: mount it, or remove ${mark}`);
-    makeMissingDirectory(directory, await requireUser(exec, serviceUser), 0o700);
+    makeMissingDirectory(directory, await requireUser(serviceUser, exec), 0o700);
   },
 });
 
@@ -36,7 +36,7 @@ export const cloneSiteCall = defineNodeCall({
   request: z.object({ data: z.string() }),
   answer: z.void(),
   run: async ({ data }, { exec }) => {
-    const user = await requireUser(exec, serviceUser);
+    const user = await requireUser(serviceUser, exec);
     makeMissingDirectory(dirname(data), user, 0o755);
     if (asServiceUser(user, () => isPresent(`${data}/PG_VERSION`))) throw new OperationalError(`${data} has data now`);
     await runChecked(exec, [executablePath, 'sites', 'rejoin', '--yes']);

@@ -6,8 +6,7 @@ import { monotonicMs } from '../../lib/host/clock.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
 import { realPath } from '../../lib/host/files/disk.ts';
-import { findUser, type User } from '../../lib/host/identity.ts';
-import { OperationalError } from '../../lib/host/processes/exec.ts';
+import { requireUser, type User } from '../../lib/host/identity.ts';
 import {
   findProcess,
   isProgramRunning,
@@ -82,8 +81,7 @@ export async function watchPostmaster(
 
 async function findRunningPostmaster({ readRegion, exec }: WatcherContext): Promise<WatchedServer | undefined> {
   const { pgdata, pgctl, pgdba, pgport, master_ip: host } = readAgentParameters((await readRegion()).view);
-  const user = await findUser(pgdba, exec);
-  if (user === undefined) throw new OperationalError(`the user ${pgdba} does not exist`);
+  const user = await requireUser(pgdba, exec);
   const identity = { data: pgdata, uid: user.uid, programs: dirname(realPath(pgctl)) };
   const pid = readPostmasterPid({ identity, user });
   const postmaster = pid !== undefined && isServerProcess(pid, identity) ? findProcess(pid) : undefined;

@@ -4,7 +4,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { stayServiceUser } from '../../lib/host/files/as-owner.ts';
-import { findUser, getOwnIdentity, type User } from '../../lib/host/identity.ts';
+import { requireUser, getOwnIdentity, type User } from '../../lib/host/identity.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { openExpiryFile } from '../../lib/host/storage/expiry-file.ts';
 import { openWriteCounter } from '../../lib/host/storage/write-counter.ts';
@@ -97,8 +97,7 @@ async function guardStorage(
   const context = { ...given, exec, readRegion: createRegionReader(resource, exec, { anyAgent: limitSeconds === 0 }) };
   const region = await context.readRegion();
   const { pgdba } = readAgentParameters(region.view);
-  const user = await findUser(pgdba, exec);
-  if (user === undefined) throw new OperationalError(`the user ${pgdba} does not exist`);
+  const user = await requireUser(pgdba, exec);
   const { hold } = locateMonitorChannel(watcherDirectory, region.view.resource);
   const holdFor = limitSeconds > 0 ? openExpiryFile(hold) : undefined;
   const storage = watchOwnStorage(openWriteCounter());

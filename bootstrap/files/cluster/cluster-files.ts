@@ -5,10 +5,10 @@ import * as z from 'zod';
 import { asServiceUser } from '../../../lib/host/files/as-owner.ts';
 import { isDirectory, makeDirectory, replaceFile } from '../../../lib/host/files/disk.ts';
 import { findEntry, isPresent, listMatching, removeFile } from '../../../lib/host/files/tree.ts';
+import { requireUser } from '../../../lib/host/identity.ts';
 import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
 import { runChecked } from '../../../lib/host/processes/checked.ts';
 import { draftSuffix } from '../../../lib/host/files/transfer.ts';
-import { requireUser } from '../../storage/user-directory.ts';
 
 export const readClusterFileCall = defineNodeCall({
   name: 'read-cluster-file',
@@ -27,7 +27,7 @@ export const writeClusterFileCall = defineNodeCall({
     if (content === '') return;
     const [user = '', group = ''] = owner.split(':');
     const [, , gid] = (await runChecked(exec, ['getent', 'group', group])).split(':');
-    const rights = { uid: (await requireUser(exec, user)).uid, gid: Number(gid), mode: Number.parseInt(mode, 8) };
+    const rights = { uid: (await requireUser(user, exec)).uid, gid: Number(gid), mode: Number.parseInt(mode, 8) };
     if (!isDirectory(dirname(path))) makeDirectory(dirname(path), { uid: 0, gid: 0, mode: 0o755 });
     replaceFile(path, Buffer.from(content, 'base64'), { ...rights, draft: path + draftSuffix });
   },
@@ -43,7 +43,7 @@ export const removeCibCall = defineNodeCall({
   answer: z.void(),
   run: async (_, { exec }) => {
     await runChecked(exec, ['systemctl', 'stop', 'pacemaker', 'corosync']);
-    asServiceUser(await requireUser(exec, 'hacluster'), () => {
+    asServiceUser(await requireUser('hacluster', exec), () => {
       for (const path of listMatching('/var/lib/pacemaker/cib')) if (findEntry(path)?.isFile()) removeFile(path);
     });
   },

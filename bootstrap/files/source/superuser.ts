@@ -2,7 +2,7 @@
 // as that role.
 import { z } from 'zod';
 import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
-import { findUser, asUserArgv } from '../../../lib/host/identity.ts';
+import { requireUser, asUserArgv } from '../../../lib/host/identity.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { serviceUser } from '../data-directory.ts';
 import { privateServerSchema, toPrivateClient, tryClient } from './clients.ts';
@@ -26,8 +26,7 @@ export const ensureSuperuserCall = defineNodeCall({
   request: z.object({ server: privateServerSchema, start: z.tuple([z.string()], z.string()).readonly() }),
   answer: remarksSchema,
   run: async ({ server, start }, { exec }) => {
-    const user = await findUser(serviceUser, exec);
-    if (user === undefined) throw new OperationalError(`the user ${serviceUser} does not exist`);
+    const user = await requireUser(serviceUser, exec);
     const login = await tryClient({ ...toPrivateClient(server), user }, 'postgres', ['psql', '-Xq', '-c', '']);
     if (login.code === 0) return [];
     const { bindir, data } = server;

@@ -187,8 +187,6 @@ export function emptyDirectory(directory: string): void {
   for (const name of readNames(directory)) removeTree(`${directory}/${name}`, device);
 }
 
-export const setMode = (path: string, mode: number): void => chmodSync(raw(path), mode);
-
 /**
  * Copies files, links and directories with their modes and times, and flushes each copy. The caller flushes the
  * directory that has `to`.

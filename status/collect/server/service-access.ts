@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import { readAgentCall } from '../../../agent/invocation.ts';
 import { buildAgentConnectionTarget } from '../../../agent/look/local-connection.ts';
 import { monotonicMs } from '../../../lib/host/clock.ts';
-import { findUser, type User } from '../../../lib/host/identity.ts';
+import { requireUser, type User } from '../../../lib/host/identity.ts';
 import { OperationalError, type Argv, type Exec } from '../../../lib/host/processes/exec.ts';
 import { query, type ConnectionTarget, type QueryResult, type Row } from '../../../lib/postgres/client/session.ts';
 import { parsePidFile } from '../../../lib/postgres/server/pidfile.ts';
@@ -19,8 +19,7 @@ const limitMs = 10_000;
 
 export async function requireServiceUser({ view, exec }: ScriptAccess): Promise<User> {
   const { pgdba } = readAgentParameters(view);
-  const user = await findUser(pgdba, exec);
-  if (user === undefined) throw new OperationalError(`the user ${pgdba} does not exist`);
+  const user = await requireUser(pgdba, exec);
   return user;
 }
 

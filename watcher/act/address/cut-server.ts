@@ -2,7 +2,7 @@
 import { dirname } from 'node:path';
 import { timeOfDayMs } from '../../../lib/host/clock.ts';
 import { realPath } from '../../../lib/host/files/disk.ts';
-import { findUser } from '../../../lib/host/identity.ts';
+import { requireUser } from '../../../lib/host/identity.ts';
 import { isAddress } from '../../../lib/host/network/address.ts';
 import { OperationalError, type Exec } from '../../../lib/host/processes/exec.ts';
 import { listServerProcesses, sendSignal } from '../../../lib/host/processes/processes.ts';
@@ -68,8 +68,7 @@ async function measureTimeUntilDrop(sender: Row, exec: Exec): Promise<number> {
 /** A clean shutdown would wait for standbys that it may not reach, and the agent would then promote none of them. */
 export async function killServer(context: MeasureContext): Promise<void> {
   const { pgdata, pgctl, pgdba } = readAgentParameters(context.view);
-  const user = await findUser(pgdba, context.exec);
-  if (user === undefined) throw new OperationalError(`the user ${pgdba} does not exist`);
+  const user = await requireUser(pgdba, context.exec);
   const identity = { data: pgdata, uid: user.uid, programs: dirname(realPath(pgctl)) };
   const postmaster = findPostmaster(identity, undefined);
   if (postmaster === undefined) throw new OperationalError('no postmaster runs');

@@ -1,8 +1,7 @@
 // Offers this node's WAL to the other nodes. It only reads, so it needs no proof that the server has stopped.
 import { once } from 'node:events';
 import type { Server } from 'node:https';
-import { findUser } from '../../../lib/host/identity.ts';
-import { OperationalError } from '../../../lib/host/processes/exec.ts';
+import { requireUser } from '../../../lib/host/identity.ts';
 import type { Members } from '../../../lib/pacemaker/corosync/members.ts';
 import { createWalServer } from '../../../lib/postgres/wal/unsent/channel.ts';
 import { readWalFrom } from '../../../lib/postgres/wal/unsent/source.ts';
@@ -27,8 +26,7 @@ export function createWalOffer(): WalOffer {
     const settings = JSON.stringify([own.hosts[0], secret, data, pgdba]);
     if (offered?.settings === settings) return;
     end();
-    const user = await findUser(pgdba, exec);
-    if (user === undefined) throw new OperationalError(`the user ${pgdba} does not exist`);
+    const user = await requireUser(pgdba, exec);
     const server = createWalServer({ secret, log, read: (request) => readWalFrom(request, { data, user }) }).unref();
     await once(server.listen(unsentWalPort, own.hosts[0]), 'listening');
     server.on('error', (error) => log(`the offer of unsent WAL has a failure: ${error.message}`));

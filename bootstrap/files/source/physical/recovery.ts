@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { asServiceUser } from '../../../../lib/host/files/as-owner.ts';
 import { isPresent, readLink } from '../../../../lib/host/files/tree.ts';
-import { asUserArgv, findUser, type User } from '../../../../lib/host/identity.ts';
+import { asUserArgv, requireUser, type User } from '../../../../lib/host/identity.ts';
 import { defineNodeCall } from '../../../../lib/host/node-calls/call.ts';
 import { OperationalError } from '../../../../lib/host/processes/exec.ts';
 import { confineArgv } from '../../../../lib/postgres/second-server/confinement.ts';
@@ -47,8 +47,7 @@ export const recoverCopyCall = defineNodeCall({
   request: z.object({ bindir: z.string(), data: z.string() }),
   answer: z.null(),
   run: async ({ bindir, data }, { exec }) => {
-    const user = await findUser(serviceUser, exec);
-    if (user === undefined) throw new OperationalError(`the user ${serviceUser} does not exist`);
+    const user = await requireUser(serviceUser, exec);
     if (!asServiceUser(user, () => isPresent(`${data}/backup_label`))) return null;
     const writable = [data, ...asServiceUser(user, () => listTablespaceLinks(data).map(readLink))];
     const libraries = await readLibraryDirectories(user, bindir, data);

@@ -5,7 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { resolve } from 'node:path';
 import { stayServiceUser } from '../../../../lib/host/files/as-owner.ts';
 import { pinRootOfProcess } from '../../../../lib/host/files/open-file.ts';
-import { findUser, type User } from '../../../../lib/host/identity.ts';
+import { requireUser, type User } from '../../../../lib/host/identity.ts';
 import { callWith } from '../../../../lib/host/node-calls/call.ts';
 import { OperationalError, type Argv, type Exec } from '../../../../lib/host/processes/exec.ts';
 import { startLockHolder } from '../../../../lib/host/processes/long-running.ts';
@@ -53,8 +53,7 @@ const patience = { PGCTLTIMEOUT: '604800' };
  */
 export async function withWorkspace<T>(exec: Exec, demand: Demand, use: (space: Workspace) => Promise<T>): Promise<T> {
   const { source, bindir, access } = demand;
-  const user = await findUser(serviceUser, exec);
-  if (user === undefined) throw new OperationalError(`the user ${serviceUser} does not exist`);
+  const user = await requireUser(serviceUser, exec);
   const found = await callWith(exec, oldDatabaseCall, source, { user: user.name, seconds: 600 });
   const { old, storage, libraries, configuration, sockets } = found;
   const view =
