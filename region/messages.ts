@@ -299,7 +299,7 @@ export const preflightErrors = {
   ],
   MOVE_REFUSED: (r: { because: string; remedy: string }): MessageText => [
     `the move cannot take this step: ${r.because}`,
-    r.remedy,
+    `${r.remedy}.`,
   ],
   SOURCE_TABLESPACE_MISSING: (r: HostDetails & { location: string }): MessageText => [
     `the source has a tablespace that needs the directory ${r.location}, which the user postgres neither owns nor can create`,
@@ -519,7 +519,7 @@ export const preflightWarnings = {
   ],
   SOURCE_SLOTS_UNLIMITED: (r: { address: string }): MessageText => [
     `${r.address} keeps WAL for the nodes without a limit, so a broken stream would fill its disk`,
-    "Set a limit there that its disk can hold, and that covers the WAL written during the copy: ALTER SYSTEM SET max_slot_wal_keep_size = '50GB'; SELECT pg_reload_conf()",
+    "Set a limit there that its disk can hold, and that covers the WAL written during the copy: ALTER SYSTEM SET max_slot_wal_keep_size = '50GB'; SELECT pg_reload_conf().",
   ],
   SOURCE_HAS_STANDBYS: (r: { names: string }): MessageText => [
     `the old server has other standbys, of which a failover manager might promote one when it stops: ${r.names}`,

@@ -2,6 +2,7 @@
 // switchover follows, then the former primary is updated.
 import { findAbsentNode } from '../bootstrap/procedure/step-ids.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
+import { transientUnitArgv } from '../lib/host/processes/systemd.ts';
 import { findNode, isPrimary, findPrimaryNode, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { runUpdateCommand } from './packages/update-command.ts';
 import { explainSwitchoverRefusal } from './rolling-plan.ts';
@@ -160,8 +161,8 @@ const rebootMarkerFile = '/run/cfha-before-reboot';
 
 async function rebootNode(region: ProcedureHosts, node: string): Promise<void> {
   await runOn(region, node, ['touch', rebootMarkerFile]);
-  const soon = ['systemd-run', '--quiet', '--on-active=1', '--timer-property=AccuracySec=1'] as const;
-  await runOn(region, node, [...soon, 'systemctl', 'reboot']);
+  const soon = ['--on-active=1', '--timer-property=AccuracySec=1'];
+  await runOn(region, node, transientUnitArgv(soon, ['systemctl', 'reboot']));
   await waitUntil(
     region,
     `${node} has booted`,

@@ -1,4 +1,5 @@
 // Why the nodes cannot follow the old server, or why a cutover or its abort is refused. Pure.
+import { lagLimits } from '../../lib/postgres/lag-limits.ts';
 import { formatSize } from '../../lib/units/size.ts';
 import type { OldServer } from '../../node/follower/old-server.ts';
 import { nameSlot } from '../../node/follower/record.ts';
@@ -9,9 +10,7 @@ import { listNodeNames } from '../plan/goals/nodes.ts';
 import { findRecord, findStream, getLogin, hasMovedIn, isOldServerStopped, listFollowingNodes } from './facts.ts';
 import { findFollowerProblem } from './follow-goals.ts';
 
-/** The replay of a larger lag would be downtime. */
-const maxLagBytes = 256 * 2 ** 20;
-
+/** `remedy` has no full stop. */
 const refuse = (because: string, remedy: string): Message[] => [{ code: 'MOVE_REFUSED', because, remedy }];
 
 const goBack = 'remove standby.signal from its data directory, and start it';
@@ -27,7 +26,7 @@ export function listMoveFindings(context: RegionContext, facts: Facts): Message[
   if (findRecord(facts, layout.first.name)?.stage === 'complete')
     return refuse(
       'the old server is a primary again, after an interrupted cutover had ended the stream',
-      'Run cfha cutover with --abort, and then cfha bootstrap.',
+      'Run cfha cutover with --abort, and then cfha bootstrap',
     );
   if (move === 'cutover') return listCutoverFindings(context, facts, old);
   return old.limitsSlots ? [] : [{ code: 'SOURCE_SLOTS_UNLIMITED', address: getLogin(context).address }];
@@ -39,11 +38,11 @@ function listLateFindings(context: RegionContext, facts: Facts): Message[] {
   if (!hasMovedIn(context, facts))
     return refuse(
       'a cutover has stopped the old server',
-      `Run cfha cutover again. To stay on the old server instead: ${goBack}; then run cfha cutover with --abort.`,
+      `Run cfha cutover again. To stay on the old server instead: ${goBack}; then run cfha cutover with --abort`,
     );
   return listFollowingNodes(facts).length > 0
-    ? refuse('a cutover is unfinished', 'Run cfha cutover again.')
-    : refuse('the region has taken over already', 'Its data may be newer than those of the old server.');
+    ? refuse('a cutover is unfinished', 'Run cfha cutover again')
+    : refuse('the region has taken over already', 'Its data may be newer than those of the old server');
 }
 
 function describeUnusable(context: RegionContext, because: string): Message {
@@ -59,10 +58,10 @@ function findOldServerProblem({ isStandby, isSuperuser, hasServiceRole }: OldSer
 function listCutoverFindings(context: RegionContext, facts: Facts, old: OldServer): Message[] {
   const nodes = listNodeNames(context);
   const problems = nodes.flatMap((node) => findFollowerProblem(context, facts, node) ?? []);
-  if (problems.length > 0) return refuse(problems.join('; '), 'Run cfha bootstrap, which lets each node follow.');
+  if (problems.length > 0) return refuse(problems.join('; '), 'Run cfha bootstrap, which lets each node follow');
   const lag = Math.max(...nodes.map((node) => findStream(context, facts, node)?.lagBytes ?? 0));
-  if (lag > maxLagBytes)
-    return refuse(`the nodes are up to ${formatSize(lag)} behind`, 'Wait until cfha status shows a smaller lag.');
+  if (lag > lagLimits.cutover)
+    return refuse(`the nodes are up to ${formatSize(lag)} behind`, 'Wait until cfha status shows a smaller lag');
   const own = nodes.map((node) => nameSlot(context.spec.region, node));
   const others = old.standbys.filter((name) => !own.includes(name));
   return others.length === 0 ? [] : [{ code: 'SOURCE_HAS_STANDBYS', names: others.join(', ') }];

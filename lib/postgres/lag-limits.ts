@@ -30,6 +30,8 @@ export const lagLimits = {
   siteSwitchover: 16 * megabyte,
   /** A major upgrade waits for a smaller lag, because the standby must replay this WAL while the primary shuts down. */
   upgrade: 16 * megabyte,
+  /** `cfha cutover` refuses a greater lag, because its replay would be downtime. */
+  cutover: 256 * megabyte,
   /** The check `LAG` of `cfha sites verify`: a failover to the other site would lose a whole segment. */
   siteCheck: 16 * megabyte,
   /** The default of `failover.max_loss_mb`: no site takes over by itself if it is known to lack more. */

@@ -83,6 +83,7 @@ test('only the services that docs/internals/threat-model.md names lack a sandbox
   expect(unconfined.toSorted()).toEqual([
     "['/etc/cfha/firewall', 'start']",
     "['/sbin/ip', 'address', 'replace', ...place, ...flags]",
+    "['/usr/bin/env', `${bindir}/postgres`, '-D', data, ...options]",
     "[`${bindir}/postgres`, '-D', data]",
     '[routesScriptPath]',
     'argv', // the scheduled switchover

@@ -33,14 +33,14 @@ describe('a region with IPv6 addresses alone', () => {
     const commands: string[] = [];
     const { act } = hosts;
     hosts.act = (command) => {
-      commands.push(command.run.join(' '));
+      commands.push(command.run.join(' '), command.input ?? command.inputFrom?.toInput?.('{"answer":null}') ?? '');
       return act(command);
     };
     expect(await reachGoals(listGoals(context), hosts.facts, hosts)).toMatchObject({ ended: 'done' });
     expect(commands).toContain(
       'pcs cluster setup dc1 db1 addr=fd00:77::11 db2 addr=fd00:77::12 totem consensus=1200 --force',
     );
-    expect(commands.join('\n')).toMatch(/pg_basebackup .* -d host=fd00:77::11 port=5432/);
+    expect(commands.join('\n')).toMatch(/"conninfo":"host=fd00:77::11 port=5432/);
     expect(await reachGoals(listGoals(context), hosts.facts, hosts)).toMatchObject({ executed: 0 });
   });
 

@@ -18,3 +18,6 @@ export function called(run: readonly string[]): { program: string; args: readonl
 export function readRequest<Request>(call: Pick<NodeCall<Request, unknown>, 'request'>, sent: string): Request {
   return call.request.parse((JSON.parse(sent) as { request: unknown }).request);
 }
+
+/** The result of a node call that has answered. */
+export const answerCall = (answer: unknown) => ({ code: 0, stdout: JSON.stringify({ answer }), stderr: '' });

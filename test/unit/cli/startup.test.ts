@@ -47,6 +47,6 @@ describe('what a start loads', () => {
     const all = Object.keys(inputs).filter((path) =>
       /^(cli|bootstrap|region)\/|node_modules\/(?!pg|postgres-|xtend|split2|xml2js|sax)/.test(path),
     );
-    expect(all).toEqual(['cli/entry.ts']);
+    expect(all).toEqual(['cli/bundles.ts', 'cli/entry.ts']);
   });
 });

@@ -95,7 +95,7 @@ test('the picture in architecture.md has the imports that dependency-cruiser all
   for (const folder of productFolders) {
     const closed = forbidden.find(({ name }) => name === `directions-of-${folder}`)?.to.path ?? '^()/';
     const allowed = productFolders.filter((other) => other !== folder && !new RegExp(closed).test(`${other}/`));
-    const common = ['lib', 'meta'].filter((other) => !['lib', 'meta'].includes(folder) && other !== folder);
+    const common = ['node', 'lib', 'meta'].includes(folder) ? [] : ['node', 'lib', 'meta'];
     expect([folder, [...(arrows.get(folder) ?? []), ...common].toSorted()]).toEqual([folder, allowed]);
   }
 });

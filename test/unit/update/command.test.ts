@@ -14,11 +14,15 @@ const holder = {
   release: resolve,
 };
 const hosts = {
-  run: () => Promise.resolve({ code: 0, stdout: '', stderr: '' }),
+  run: (_: string, { argv }: { argv: readonly string[] }) =>
+    Promise.resolve({ code: 0, stdout: argv.includes('node-call') ? '{}' : '', stderr: '' }),
   hold: () => Promise.resolve(holder),
   close: resolve,
 };
-jest.unstable_mockModule('../../../lib/host/connections.ts', () => ({ connectHosts: () => hosts }));
+jest.unstable_mockModule('../../../lib/host/connections.ts', () => ({
+  connectHosts: () => hosts,
+  selectConnectionMode: () => 'patient',
+}));
 jest.unstable_mockModule('../../../region/file/file-without-passwords.ts', () => ({
   readRegionFileWithoutPasswords: () => ({ spec: aSpec() }),
 }));

@@ -12,6 +12,7 @@ import { setCurrentChange } from '../../../../lib/changes/current.ts';
 import type { ChangeDetails, ChangeEntry } from '../../../../lib/changes/entry.ts';
 import { discardingLog } from '../../../../lib/host/log.ts';
 import type { Command, Result } from '../../../../lib/host/processes/exec.ts';
+import { answerCall } from '../pretend-calls.ts';
 import { aContext, aFile, PretendHosts } from '../pretend-hosts.ts';
 
 const workMem = {
@@ -114,9 +115,8 @@ export class PretendTeam {
     const file = [...serverFiles, ...secretFiles, ...monitoringFiles, ...(certificateFiles[node] ?? [])].find(
       ({ path }) => path === argv.at(-1),
     );
-    const other = argv.includes('read-settings')
-      ? `settings ${btoa(JSON.stringify(workMem))}\nend\n`
-      : this.entries.map((entry) => JSON.stringify(entry)).join('\n');
+    if (argv.includes('server-settings')) return answerCall({ settings: JSON.stringify(workMem) });
+    const other = this.entries.map((entry) => JSON.stringify(entry)).join('\n');
     return { code: 0, stdout: file?.content ?? other, stderr: '' };
   }
 }

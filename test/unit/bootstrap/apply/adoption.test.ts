@@ -9,6 +9,7 @@ import { listRegionFindings } from '../../../../bootstrap/preflight/preflight.ts
 import { probeNewVirtualIps } from '../../../../bootstrap/preflight/probes.ts';
 import type { Hosts } from '../../../../lib/host/hosts.ts';
 import { endsTheSame } from '../killed-anywhere.ts';
+import { answerCall } from '../pretend-calls.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
 import { probeChangedDevices } from '../../../../bootstrap/preflight/changed-devices.ts';
 
@@ -76,8 +77,7 @@ describe('a cluster that was built by hand', () => {
   it('gets no further virtual IP without a test of that address', async () => {
     const { facts } = await builtByHand();
     const spec = aSpec({ ...aFile, vip: { ...aFile.vip, more: [{ address: '10.77.0.101', prefix: 24 }] } });
-    // These hosts return an empty answer, in which no link has the address.
-    const hosts = { run: () => Promise.resolve({ code: 0, stdout: 'end\n', stderr: '' }) } as unknown as Hosts;
+    const hosts = { run: () => Promise.resolve(answerCall({ vipsUsed: [], vipsOnLink: [] })) } as unknown as Hosts;
     expect(await probeNewVirtualIps({ ...adopting, spec }, hosts, facts)).toHaveLength(2);
     expect(await probeNewVirtualIps({ ...releasing, spec }, hosts, facts)).toEqual([]);
   });
@@ -96,7 +96,7 @@ describe('a cluster that was built by hand', () => {
     const asked: string[] = [];
     const answer = (host: string) => {
       asked.push(host);
-      return Promise.resolve({ code: 0, stdout: 'end\n', stderr: '' });
+      return Promise.resolve(answerCall([]));
     };
     await probeChangedDevices(context, { run: answer } as unknown as Hosts, { facts: built.facts, probes: {} });
     expect(asked).toEqual(isTested ? ['db1', 'db2'] : []);

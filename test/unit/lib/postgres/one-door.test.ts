@@ -18,6 +18,7 @@ const known: Readonly<Record<string, string>> = {
   'bootstrap/files/source/physical/clone.ts': 'it reads the server’s own settings, which ours would hide',
   'bootstrap/files/source/source-problem.ts': 'a role of another region’s server, which may not choose them',
   'bootstrap/look/source/answers.ts': 'PostgreSQL 9.2 lacks some of them, and they would hide the server’s own',
+  'verify/static/readers/logins.ts': 'a replication login, which runs no SQL',
   'roles/switchover/unlogged-query.ts': 'the service file of withPrimaryClient has them',
 };
 

@@ -85,7 +85,7 @@ describe('in another user’s directory, as that user', () => {
 
   it('copies a file with its mode', () => {
     writeFileSync(join(place, 'from'), 'a'.repeat(3_000_000), { mode: 0o644 });
-    asTheUser(() => copyFile(join(place, 'from'), join(place, 'to'), as));
+    asTheUser(() => copyFile(join(place, 'from'), join(place, 'to'), { uid: as.uid, gid: as.gid }));
     expect(readFileSync(join(place, 'to'), 'utf8')).toBe('a'.repeat(3_000_000));
     expect(lstatSync(join(place, 'to')).mode & 0o777).toBe(0o644);
   });
