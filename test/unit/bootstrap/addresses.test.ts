@@ -33,7 +33,7 @@ describe('a region with IPv6 addresses alone', () => {
     const commands: string[] = [];
     const { act } = hosts;
     hosts.act = (command) => {
-      commands.push(command.run.join(' '), command.input ?? command.inputFrom?.toInput?.('{"answer":null}') ?? '');
+      commands.push(command.run.join(' '), command.input ?? command.inputFrom?.toInput?.(answerCall(null)) ?? '');
       return act(command);
     };
     expect(await reachGoals(listGoals(context), hosts.facts, hosts)).toMatchObject({ ended: 'done' });
