@@ -16,12 +16,16 @@ const refuse = (because: string, remedy: string): Message[] => [{ code: 'MOVE_RE
 const goBack = 'remove standby.signal from its data directory, and start it';
 
 export function listMoveFindings(context: RegionContext, facts: Facts): Message[] {
-  const { move, layout } = context;
   if (isOldServerStopped(context, facts)) return listLateFindings(context, facts);
-  const old = facts.followers?.get(layout.first.name)?.oldServer ?? { problem: 'it was not read' };
+  const old = facts.followers?.get(context.layout.first.name)?.oldServer ?? { problem: 'it was not read' };
   if ('problem' in old) return [describeUnusable(context, old.problem)];
   const problem = findOldServerProblem(old);
-  if (problem !== undefined) return [describeUnusable(context, problem)];
+  return problem === undefined ? listEarlyFindings(context, facts, old) : [describeUnusable(context, problem)];
+}
+
+/** While the old server is the primary. */
+function listEarlyFindings(context: RegionContext, facts: Facts, old: OldServer): Message[] {
+  const { move, layout } = context;
   if (move === 'abort') return [];
   if (findRecord(facts, layout.first.name)?.stage === 'complete')
     return refuse(

@@ -17,9 +17,14 @@ import { getLogin, hasMovedIn, isOldServerStopped, listFollowingNodes } from './
 import { listMoveFindings } from './findings.ts';
 import { listMoveGoals } from './plan.ts';
 
+const hasFollowKey = ({ postgres }: RegionSpec): boolean => postgres.source?.clone?.follow === true;
+
+const mayMoveIn = ({ spec, adoption }: RegionContext): boolean =>
+  spec.postgres.source !== undefined && adoption === undefined;
+
 /** Returns a problem if `cfha cutover` gets a region file whose nodes follow no server. */
-export function findMoveProblems({ move = 'prepare' }: BootstrapRequest, { postgres }: RegionSpec) {
-  return move === 'prepare' || postgres.source?.clone?.follow === true
+export function findMoveProblems({ move = 'prepare' }: BootstrapRequest, spec: RegionSpec) {
+  return move === 'prepare' || hasFollowKey(spec)
     ? []
     : [{ path: 'postgres.source.clone.follow', given: 'nothing', expected: 'true, as when the region was built' }];
 }
@@ -27,9 +32,8 @@ export function findMoveProblems({ move = 'prepare' }: BootstrapRequest, { postg
 /** Returns the run with the stage of its move, and with the facts that this stage needs. */
 export async function findMoveStage(given: BootstrapRunContext): Promise<BootstrapRunContext> {
   const { request, context } = given;
-  const { source } = context.spec.postgres;
-  if (request.move === undefined && (source === undefined || context.adoption !== undefined)) return given;
-  const sideEffects = source?.clone?.follow === true ? addFollowerFacts(given) : given.sideEffects;
+  if (request.move === undefined && !mayMoveIn(context)) return given;
+  const sideEffects = hasFollowKey(context.spec) ? addFollowerFacts(given) : given.sideEffects;
   const seen = await sideEffects.collectFacts();
   // The preflight reports a node that does not answer.
   const move = request.move ?? ('lost' in seen ? undefined : selectStage(context, seen.facts));

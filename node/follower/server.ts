@@ -120,13 +120,13 @@ async function waitForReplay(
   read: () => Promise<Replay | undefined>,
   isDone: (replay: Replay) => boolean,
 ): Promise<boolean> {
-  let [position, sinceMs] = ['', monotonicMs()];
+  let [position, sinceMs]: [string | undefined, number] = [undefined, monotonicMs()];
   while (monotonicMs() - sinceMs < stallMs) {
     const replay = await read();
     if (replay !== undefined && isDone(replay)) return true;
     if (!(await isFollowerRunning(exec))) throw new OperationalError(await describeLog(exec, 'has ended'));
-    if (replay?.replayed !== position) sinceMs = monotonicMs();
-    position = replay?.replayed ?? '';
+    if (replay === undefined || replay.replayed !== position) sinceMs = monotonicMs();
+    position = replay?.replayed;
     await sleep(100);
   }
   return false;

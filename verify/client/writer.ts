@@ -152,6 +152,13 @@ const readBackSql = `select min(n) as first, max(n) as last, times from (
   select n, count(*) as times, n - row_number() over (partition by count(*) order by n) as stretch
   from ${drillSchemaName}.writes where run = $1 group by n) numbers group by times, stretch`;
 
+function expandStretches(rows: readonly Row[], written: number): ReadonlyMap<number, number> {
+  const present = new Map<number, number>();
+  for (const { first, last, times } of rows)
+    for (let n = Math.max(1, Number(first)); n <= Math.min(written, Number(last)); n++) present.set(n, Number(times));
+  return present;
+}
+
 /** `written`: the last number that the client has sent. */
 export async function readRowsBack(
   targets: WriteTargets,
@@ -162,11 +169,7 @@ export async function readRowsBack(
   const own = createReconnectingSession(targets, queryTimeoutMs + written / 10);
   for (const end = performance.now() + readBackLimitMs; performance.now() < end; await sleep(reconnectPauseMs)) {
     try {
-      const present = new Map<number, number>();
-      for (const { first, last, times } of await (await own.connected()).query(readBackSql, [run]))
-        for (let n = Math.max(1, Number(first)); n <= Math.min(written, Number(last)); n++)
-          present.set(n, Number(times));
-      return present;
+      return expandStretches(await (await own.connected()).query(readBackSql, [run]), written);
     } catch {
       // The loop tries again: the server may still be starting.
     } finally {

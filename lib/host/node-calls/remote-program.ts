@@ -53,22 +53,18 @@ const hasNotStarted = ({ code }: Result): boolean => code === 126 || code === 12
 /** Returns the `exec` of a connection, which also runs node calls. `host`: the name for messages. */
 export function addNodeCalls(host: string, connection: Connection): ExecWithInputFile {
   let copy: Promise<Copy | Result> | undefined;
-  const run = (command: CommandWithInputFile, place: Copy | undefined): Promise<Result> =>
+  const run = (command: CommandWithInputFile, place: Copy | Result | undefined): Promise<Result> =>
     connection.exec({
       ...command,
       env: { ...command.env, [buildVariable]: readBuildId() },
       argv:
-        place === undefined
+        place === undefined || !('opener' in place)
           ? withProgram(command.argv, installedProgram)
           : [...place.opener, ...withProgram(command.argv, ['/proc/self/fd/9'])],
     });
-  return async (command) => {
-    if (findCallIndex(command.argv) < 0) return connection.exec(command);
-    const executable = findOwnExecutable();
-    if (executable === undefined) return refuse(host, 'dist/cfha is not built. Run: npm run build');
+  const call = async (command: CommandWithInputFile, executable: string): Promise<Result> => {
     const earlier = copy;
-    const found = await earlier;
-    const first = await run(command, found !== undefined && 'opener' in found ? found : undefined);
+    const first = await run(command, await earlier);
     if (!hasNotStarted(first)) return first;
     // Calls that run at the same time share one copy.
     if (copy === earlier || copy === undefined) copy = placeCopy(host, connection, executable);
@@ -76,6 +72,13 @@ export function addNodeCalls(host: string, connection: Connection): ExecWithInpu
     if (!('opener' in placed)) return placed;
     const second = await run(command, placed);
     return hasNotStarted(second) ? refuseAfterStart(host, second) : second;
+  };
+  return async (command) => {
+    if (findCallIndex(command.argv) < 0) return connection.exec(command);
+    const executable = findOwnExecutable();
+    return executable === undefined
+      ? refuse(host, 'dist/cfha is not built. Run: npm run build')
+      : call(command, executable);
   };
 }
 

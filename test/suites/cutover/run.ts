@@ -46,6 +46,12 @@ async function followAndMove(old: OldServer): Promise<void> {
   expectText(await expectCfha(stage, 2, 'cutover', '--abort', '--yes'), /has taken over already/);
 }
 
+/** The commands before the shutdown change only a copy of the CIB, and those after its push are bootstrap's own. */
+function isNewStep(step: string, seen: ReadonlySet<string>): boolean {
+  const isInside = seen.size > 0 ? !seen.has('db1: remove both CIB files') : step.includes('write the buffers');
+  return isInside && !seen.has(step) && !/change the copy|(save|copy|keep|remove) the .*CIB|private file/.test(step);
+}
+
 /** Kills the cutover after the first command that no earlier run has executed. Returns its exit code. */
 async function killAfterNewStep({ stage }: OldServer, seen: Set<string>): Promise<number | null> {
   const argv = [stage.cfha, 'cutover', stage.region.path, '--yes', '--json'];
@@ -56,10 +62,7 @@ async function killAfterNewStep({ stage }: OldServer, seen: Set<string>): Promis
       lines.push(line);
       const { event, on = '', says = '' } = JSON.parse(line) as Record<string, string | undefined>;
       const step = `${on}: ${says}`;
-      // The commands before the shutdown change only a copy of the CIB, and those after its push are bootstrap's own.
-      const isInside = seen.size > 0 ? !seen.has('db1: remove both CIB files') : says.startsWith('write the buffers');
-      const isRepeated = seen.has(step) || /change the copy|(save|copy|keep|remove) the .*CIB|private file/.test(says);
-      if (event !== 'command' || !isInside || isRepeated || child.killed) return;
+      if (event !== 'command' || child.killed || !isNewStep(step, seen)) return;
       seen.add(step);
       stage.say(`     killed after ${step}`);
       child.kill('SIGKILL');

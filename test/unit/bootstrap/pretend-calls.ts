@@ -2,12 +2,16 @@
 import { basename } from 'node:path';
 import type { NodeCall } from '../../../lib/host/node-calls/call.ts';
 
+function unwrap(run: readonly string[]): readonly string[] {
+  const words = run[0] === 'env' ? run.slice(run.indexOf('--') + 1) : run;
+  if (words[3] === 'keep-sbd') return unwrap(words.slice(5));
+  return words[0] === 'timeout' ? unwrap(words.slice(words[1] === '-k' ? 4 : 2)) : words;
+}
+
 /** The program of a command, or the name of the script; with its arguments. */
 export function called(run: readonly string[]): { program: string; args: readonly string[] } {
-  const words = run[0] === 'env' ? run.slice(run.indexOf('--') + 1) : run;
+  const words = unwrap(run);
   const [program = '', , , script = ''] = words;
-  if (script === 'keep-sbd') return called(words.slice(5));
-  if (program === 'timeout') return called(words.slice(words[1] === '-k' ? 4 : 2));
   if (words[1] === 'node-call') return { program: words[2] ?? '', args: words.slice(3) };
   return program === 'sh'
     ? { program: script, args: words.slice(4) }
