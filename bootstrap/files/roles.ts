@@ -150,18 +150,28 @@ ${extensions.map((extension) => `CREATE EXTENSION IF NOT EXISTS "${extension}";\
 export const formatSecretTransactionSql = (statements: readonly string[]): string =>
   `${disableStatementLoggingSql};\nBEGIN;\n${statements.join('')}COMMIT;\n`;
 
+const formatUnlessScramSql = (name: string, sql: string): string => `DO $do$ BEGIN
+  IF NOT EXISTS (SELECT FROM pg_authid WHERE rolname = '${name}' AND rolpassword LIKE 'SCRAM-SHA-256$%') THEN
+    ${sql}  END IF;
+END $do$;
+`;
+
 /**
  * Returns the SQL that gives a new instance all roles and databases of the region file, whatever its source has
- * brought.
+ * brought. `keepsVerifiers`: the applications' roles keep their SCRAM verifiers, because a new salt locks out a pooler
+ * that has copied them. The goal of the databases then corrects those of another password.
  */
 export function formatRolesAndDatabasesSql(
   spec: RegionSpec,
   verifiers: Readonly<Record<string, string | undefined>>,
+  { keepsVerifiers = false } = {},
 ): string {
   const [roles, databases] = [listRoles(spec), listDatabases(spec)];
   const passwords = roles.flatMap(({ name }) => {
     const verifier = getOwn(verifiers, name);
-    return verifier === undefined ? [] : formatAlterRoleSql(name, `PASSWORD '${verifier}'`);
+    if (verifier === undefined) return [];
+    const sql = formatAlterRoleSql(name, `PASSWORD '${verifier}'`);
+    return keepsVerifiers && name !== spec.postgres.replication.user ? formatUnlessScramSql(name, sql) : sql;
   });
   return [
     formatSecretTransactionSql([

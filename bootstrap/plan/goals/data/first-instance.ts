@@ -181,7 +181,7 @@ function listDatabaseCommands(context: RegionContext, folder: string): Command[]
     ...before,
     {
       ...buildFirstNodeCommand(context, 'create roles and databases', runSqlArgv(context, socket)),
-      input: formatRolesAndDatabasesSql(addNewOwnerRights(spec), verifiers),
+      input: formatRolesAndDatabasesSql(addNewOwnerRights(spec), verifiers, { keepsVerifiers: isCutover }),
     },
     ...after,
     buildFirstNodeCommand(context, 'stop the new instance', stopServerArgv(context, folder)),

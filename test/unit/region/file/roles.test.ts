@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { stringify } from 'yaml';
 import { formatRolesAndDatabasesSql } from '../../../../bootstrap/files/roles.ts';
+import { listCopyStages } from '../../../../bootstrap/plan/goals/data/first-instance.ts';
 import { parseRegionFile } from '../../../../region/file/region-file.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../../bootstrap/pretend-hosts.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
@@ -127,6 +128,15 @@ describe('the SQL of roles and databases', () => {
       '\\connect "reports"\nSET search_path = public;\nCREATE EXTENSION IF NOT EXISTS "pg_trgm";',
     ])
       expect(sql).toContain(part);
+  });
+
+  it('leaves the SCRAM verifier of an application in a cutover, because a pooler has copied it', () => {
+    const { roles: commands } = listCopyStages({ ...aContext(spec), move: 'cutover' });
+    const sql = commands.map(({ input }) => input ?? '').join('');
+    expect(sql).toMatch(/^ALTER ROLE "replicator" PASSWORD/m);
+    expect(sql).toMatch(
+      /IF NOT EXISTS .*'cloudforms' AND rolpassword LIKE 'SCRAM.* THEN\n +ALTER ROLE "cloudforms" PASS/,
+    );
   });
 
   it('runs when a role, an attribute, a database or an extension differs', () => {
