@@ -3,6 +3,7 @@
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import type { Output } from '../lib/host/terminal.ts';
 import type { Hosts } from '../lib/host/hosts.ts';
+import { followingRegion, followingRegionMessage } from '../node/follower/presence.ts';
 import { collectFacts } from '../verify/static/facts-collection.ts';
 import { diagnoseRegion, type Diagnosis } from './diagnosis.ts';
 import { formatDiagnosis } from './text.ts';
@@ -44,14 +45,20 @@ export async function collectDiagnosis(
     };
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
-    return { diagnosis: buildStoppedClusterDiagnosis(error.message), checks: [] };
+    return { diagnosis: buildDiagnosisWithoutResource(error.message), checks: [] };
   }
 }
 
-/** Returns a diagnosis with a single failed step. Without a CIB, no other step can be evaluated. */
-function buildStoppedClusterDiagnosis(because: string): Diagnosis {
-  const command = 'pcs cluster start --all, on a node; if that fails: journalctl -u corosync -u pacemaker';
-  const found = [{ code: 'NODES_ANSWER', says: because, node: undefined, command }];
-  const says = 'Pacemaker answers on at least one node';
+/** Returns a diagnosis with a single failed step. Without PostgreSQL in a CIB, no other can be evaluated. */
+function buildDiagnosisWithoutResource(because: string): Diagnosis {
+  const [says, evidence, command] =
+    because === followingRegionMessage
+      ? ['Pacemaker runs PostgreSQL', followingRegion.says, followingRegion.todo]
+      : [
+          'Pacemaker answers on at least one node',
+          because,
+          'pcs cluster start --all, on a node; if that fails: journalctl -u corosync -u pacemaker',
+        ];
+  const found = [{ code: 'NODES_ANSWER', says: evidence, node: undefined, command }];
   return { steps: [{ section: 'C.2', says, verdict: 'broken', found, command }], first: command };
 }

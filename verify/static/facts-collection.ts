@@ -8,6 +8,7 @@ import { maskSecretForms } from '../../lib/host/secrets/forms.ts';
 import { queryCibArgv } from '../../lib/pacemaker/cib/state.ts';
 import { listFenceSecrets } from '../../lib/pacemaker/fencing/device.ts';
 import { isSegmentName } from '../../lib/postgres/wal/wal-files.ts';
+import { followingRegionMessage, hasFollower } from '../../node/follower/presence.ts';
 import { parseCibFacts, type CibFacts } from '../../status/facts/cib-facts.ts';
 import { listFenceDevices } from '../../status/facts/cib-queries.ts';
 import { parseStatusJson } from '../../status/report/status-object.ts';
@@ -27,7 +28,11 @@ export async function readCibFromAnyNode(hosts: Hosts, resource: string | undefi
   const why: string[] = [];
   for (const node of hosts.names) {
     const result = await hosts.run(node, { argv: queryCibArgv, timeoutMs: 15_000 });
-    if (result.code === 0) return parseCibFacts(result.stdout, resource, timeOfDayMs());
+    try {
+      if (result.code === 0) return parseCibFacts(result.stdout, resource, timeOfDayMs());
+    } catch (error) {
+      throw (await hasFollower(hosts, [node])) ? new OperationalError(followingRegionMessage) : error;
+    }
     why.push(`${node}: ${findConnectionError(result) ?? (result.stderr.trim() || 'the cluster does not answer')}`);
   }
   throw new OperationalError(why.join('; '));

@@ -1,9 +1,12 @@
 // cfha check: a plugin for Nagios, Icinga and similar monitoring systems. The plugin runs one of its checks, such as
 // `lag`, or all of them. Nagios calls each check a service.
 import { findClosestWord } from '../../../lib/host/did-you-mean.ts';
+import { exists } from '../../../lib/host/files/disk.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
 import type { Output } from '../../../lib/host/terminal.ts';
+import { followingRegionMessage } from '../../../node/follower/presence.ts';
+import { followerRecordFile } from '../../../node/follower/record.ts';
 import type { CheckedState } from './checked-state.ts';
 import { checkExitCodes, findWorstState, formatAllResults, formatCheckResult, judgeMeasurement } from './result.ts';
 import { services, type Service, type ServiceName } from './services.ts';
@@ -59,7 +62,7 @@ export async function checkCommand(
     return checkExitCodes[findWorstState(results.map(({ state }) => state))];
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
-    return unknown(error.message);
+    return unknown(exists(followerRecordFile) ? followingRegionMessage : error.message);
   }
 }
 

@@ -1,9 +1,11 @@
 import { describe, expect, it } from '@jest/globals';
 import type { Removal } from '../../../bootstrap/procedure/removal-record.ts';
+import type { Hosts } from '../../../lib/host/hosts.ts';
 import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { parseCib } from '../../../lib/pacemaker/cib/sections.ts';
 import { isStoppedByCommand, writeStopRecordArgv } from '../../../lib/pacemaker/stop-record.ts';
 import { choosePrimary } from '../../../update/lifecycle/choice.ts';
+import { planRemoval } from '../../../update/lifecycle/removal/plan.ts';
 import { callsCfha } from '../../../update/lifecycle/removal/settings.ts';
 import { listUnitFiles } from '../../../update/lifecycle/removal/units.ts';
 import { planShutdown } from '../../../update/lifecycle/stop.ts';
@@ -75,6 +77,16 @@ describe('cfha start', () => {
 });
 
 describe('cfha remove', () => {
+  it('refuses while a node follows the old server, which would keep its slot', async () => {
+    const present = ['db1', 'db2'];
+    const run: Hosts['run'] = (node, { argv }) =>
+      Promise.resolve({ code: argv[0] === 'test' && node === 'db1' ? 1 : 0, stdout: '', stderr: '' });
+    const region = { spec: aSpec(), hosts: { names: present, run }, report: () => undefined, present };
+    await expect(planRemoval({ ...region, silent: new Map() }, 'dc1')).rejects.toThrow(
+      'cfha cutover REGION.yaml --abort',
+    );
+  });
+
   it.each([
     ['/usr/sbin/cfha wal archive %p %f', true],
     ['cfha wal archive %p %f', true],

@@ -1,6 +1,7 @@
 // cfha remove: stops the region, takes the cluster and cfha away, and starts the primary as a plain PostgreSQL.
 import { writeRecordCall } from '../../../bootstrap/procedure/record-file.ts';
 import { removalFile, type Removal } from '../../../bootstrap/procedure/removal-record.ts';
+import { hasFollower } from '../../../node/follower/presence.ts';
 import { readProcedure } from '../../procedure.ts';
 import { failIf, type Planner, type ReachedRegion, type Step, type StepPlan } from '../plan.ts';
 import { planShutdown } from '../stop.ts';
@@ -22,6 +23,10 @@ export async function planRemoval(region: ReachedRegion, confirm: string | undef
   );
   const recorded = await readRemoval(region);
   if (recorded !== undefined) return buildPlan(region, recorded, { steps: [], warnings: [] });
+  failIf(
+    await hasFollower(region.hosts, region.present),
+    'the nodes follow the old server, which keeps WAL for them. First give the move up: cfha cutover REGION.yaml --abort',
+  );
   if ((await findNewestCib(region)) === undefined)
     return { nothing: `there is no cluster on ${region.present.join(', ')}` };
   const survey = await surveySupportedRegion(region);
