@@ -11,6 +11,9 @@ import { expect, untilFits } from '../waiting.ts';
 /** Does what the code blocks below a heading say, and returns the output. */
 export type Follow = (heading: string) => Promise<string>;
 
+/** Places outside the region, by the first line of their blocks. Each takes the other lines, and returns the output. */
+export type Places = Readonly<Record<string, (lines: string) => Promise<string> | string>>;
+
 const hostsByComment: ReadonlyMap<string, string> = new Map([
   ["# on the administrator's host", 'admin'],
   ['# on db1', 'db1'],
@@ -25,6 +28,7 @@ export async function followRunbook(
   stage: Stage,
   page: string,
   play: (follow: Follow) => Promise<void>,
+  places: Places = {},
 ): Promise<void> {
   const unfollowed = readSections(readFileSync(join(root, page), 'utf8'));
   await play(async (heading) => {
@@ -32,7 +36,7 @@ export async function followRunbook(
     expect(scripts !== undefined, `${page} has no code below "${heading}"`);
     unfollowed.delete(heading);
     let output = '';
-    for (const script of scripts) output += await runBlock(stage, script);
+    for (const script of scripts) output += await runBlock(stage, script, places);
     return output;
   });
   expect(unfollowed.size === 0, `the test leaves out sections of ${page}: ${[...unfollowed.keys()].join('; ')}`);
@@ -44,8 +48,10 @@ function readSections(page: string): Map<string, readonly string[]> {
   return new Map(sections.filter(([, scripts]) => scripts.length > 0));
 }
 
-async function runBlock(stage: Stage, script: string): Promise<string> {
+async function runBlock(stage: Stage, script: string, places: Places): Promise<string> {
   const [place = '', ...commands] = script.trimEnd().split(/(?<!\\)\n/);
+  const other = places[place];
+  if (other !== undefined) return other(script.slice(place.length + 1));
   if (place === '# in region.yaml') {
     addKeys(stage.region.path, script);
     return '';

@@ -199,6 +199,9 @@ export const parts: readonly Part[] = [
   suite('cutover', 'a region is built while its old server works, and takes over, killed at every step', {
     testbed: 'own',
   }),
+  suite('applications', 'Debian’s Redmine and Zabbix move in as the manual says, and see no error from planned work', {
+    testbed: 'own',
+  }),
   suite('jobs', 'backups, maintenance, scans and poolers of a region file, on the testbed', { testbed: 'test' }),
   suite('daytwo', 'status, checks, alerts, history, events and reports in provoked states; balancers and clients', {
     testbed: 'test',
