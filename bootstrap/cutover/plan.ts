@@ -10,7 +10,7 @@ import { buildFollowingGoal, buildMoveAbortedGoal } from './follow-goals.ts';
 export function listMoveGoals(context: RegionContext): Goal[] {
   const { hosts, data, cluster, resources, service } = listGoalGroups(context);
   const prepared = [...hosts, ...cluster, buildFencingConfiguredGoal(context)];
-  const running = [...resources, buildRegionWritableGoal(context), ...service];
+  const starting = [...resources, buildRegionWritableGoal(context)];
   switch (context.move) {
     case 'prepare':
       return prepared.filter(({ id }) => !(hasSourceOnNode(context) && disturbsLocalServer.includes(id)));
@@ -20,11 +20,12 @@ export function listMoveGoals(context: RegionContext): Goal[] {
       return [buildMoveAbortedGoal(context)];
     case 'cutover': {
       const moved = [buildOldServerStoppedGoal(context), buildCopiesTakenOverGoal(context)];
-      const afterCopy = data.filter(({ id }) => !copyGoals.includes(id));
-      return [...prepared, ...moved, ...afterCopy, buildResourcesPushedGoal(context), ...running];
+      const needed = data.filter(({ id }) => !copyGoals.includes(id) && !needlessForClients.includes(id));
+      const later = data.filter(({ id }) => needlessForClients.includes(id));
+      return [...prepared, ...moved, ...needed, buildResourcesPushedGoal(context), ...starting, ...later, ...service];
     }
     default:
-      return [...hosts, ...data, ...cluster, ...running];
+      return [...hosts, ...data, ...cluster, ...starting, ...service];
   }
 }
 
@@ -33,4 +34,5 @@ const hasSourceOnNode = ({ spec: { postgres } }: RegionContext): boolean =>
   postgres.source?.in_place === true || postgres.source?.upgrade !== undefined;
 
 const copyGoals = ['postgres/initialised', 'postgres/cloned'];
+const needlessForClients = ['archive/timer'];
 const disturbsLocalServer = ['nodes/firewall', 'postgres/service'];

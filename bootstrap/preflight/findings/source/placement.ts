@@ -3,6 +3,7 @@
 import { getOwn } from '../../../../lib/own-property.ts';
 import { findInnerTablespace } from '../../../../lib/postgres/data/layout.ts';
 import { formatSize } from '../../../../lib/units/size.ts';
+import { nameSlot } from '../../../../node/follower/record.ts';
 import type { RegionContext } from '../../../context.ts';
 import {
   findPlacedWay,
@@ -45,7 +46,9 @@ export function listPlacementFindings(context: RegionContext, { source, places }
   // A dump can do without tablespaces, as dump.ts does if the first node has no place for one.
   const isFlat = way === 'dump' && getOwn(places, first.name)?.some(({ canHold }) => !canHold) === true;
   const lost = [...lostKinds[way], ...(isFlat ? ['tablespace'] : [])];
-  const left = source.losable.flatMap(({ kind, name }) => (lost.includes(kind) ? { kind: `lost ${kind}`, name } : []));
+  const ownSlots = context.spec.nodes.map(({ name }) => nameSlot(context.spec.region, name));
+  const losable = source.losable.filter(({ kind, name }) => kind !== 'slot' || !ownSlots.includes(name));
+  const left = losable.flatMap(({ kind, name }) => (lost.includes(kind) ? { kind: `lost ${kind}`, name } : []));
   const what = findSourceLocation(context.spec.postgres.source ?? {}) ?? data;
   // An in_place source is on the first node already.
   const receivers = Object.entries(places).filter(([host]) => way !== 'in_place' || host !== first.name);

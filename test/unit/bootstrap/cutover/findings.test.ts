@@ -4,6 +4,8 @@ import type { MoveStage } from '../../../../bootstrap/context.ts';
 import { listMoveFindings } from '../../../../bootstrap/cutover/findings.ts';
 import { listMoveGoals } from '../../../../bootstrap/cutover/plan.ts';
 import type { Facts, HostFacts } from '../../../../bootstrap/look/facts.ts';
+import type { SourcePlacement } from '../../../../bootstrap/look/source/placement-facts.ts';
+import { listPlacementFindings } from '../../../../bootstrap/preflight/findings/source/placement.ts';
 import { standbyLimitDefaults } from '../../../../lib/postgres/settings/standby-limits.ts';
 import type { OldServer, OldServerState } from '../../../../node/follower/old-server.ts';
 import type { FollowerRecord } from '../../../../node/follower/record.ts';
@@ -85,6 +87,25 @@ describe('a cutover', () => {
     [/MOVE_REFUSED.*is a primary again/, factsOf(primary, complete)],
     [/SOURCE_HAS_STANDBYS.*: 10.0.0.9$/, factsOf({ ...primary, standbys: ['cfha_dc1_db1', '10.0.0.9'] }, following)],
   ])('is refused with %s', (pattern, facts) => expect(say('cutover', facts)).toMatch(pattern));
+
+  it('starts the timer of the archive only when the clients work again', () => {
+    const spec = aSpec({ postgres: { ...aFile.postgres, source: { clone }, archive: { directory: '/srv/wal' } } });
+    const ids = listMoveGoals({ ...aContext(spec), move: 'cutover' }).map(({ id }) => id);
+    const wanted = ['archive/ready', 'region/writable', 'archive/timer'];
+    expect(ids.filter((id) => wanted.includes(id))).toEqual(wanted);
+  });
+
+  it('does not name its own slots among those that stay behind', () => {
+    const losable = ['cfha_dc1_db1', 'reports'].map((name) => ({ kind: 'slot', name }));
+    const placement = {
+      losable,
+      remarks: [],
+      obstacles: [],
+      tablespaces: [],
+      logins: [],
+    } as unknown as SourcePlacement;
+    expect(listPlacementFindings(context, { source: placement, places: {} })).toMatchObject([{ names: 'reports' }]);
+  });
 
   it('stops the old server again if that is a primary again', () => {
     const goal = listMoveGoals({ ...context, move: 'cutover' }).find(({ id }) => id === 'move/stopped');
