@@ -94,7 +94,7 @@ async function losePower(stage: Stage): Promise<void> {
 }
 
 /** Returns a problem for each command that takes a region that follows for a broken one. */
-async function askOtherCommands({ on, say, cfha, region }: Stage): Promise<readonly string[]> {
+async function askOtherCommands({ on, cfha, region }: Stage): Promise<readonly string[]> {
   const questions = [
     ['admin', [cfha, 'remove', region.path, '--confirm', 'dc1', '--yes'], 2, /cfha cutover .*--abort/],
     ['admin', [cfha, 'diagnose', region.path], 1, /^(?![^]*pcs cluster start)[^]*cfha cutover/],
@@ -104,9 +104,10 @@ async function askOtherCommands({ on, say, cfha, region }: Stage): Promise<reado
   const problems: string[] = [];
   for (const [host, argv, expected, pattern] of questions) {
     const { code, stdout, stderr } = await on(host, argv);
-    say(`$ cfha ${argv[1]}\n${stdout}${stderr}`.trim());
     if (code !== expected || !pattern.test(stdout + stderr))
-      problems.push(`cfha ${argv[1]}: exit code ${code}, expected ${expected} and ${String(pattern)}`);
+      problems.push(
+        `cfha ${argv[1]}: exit code ${code}, expected ${expected} and ${String(pattern)}\n${stdout}${stderr}`,
+      );
   }
   return problems;
 }
