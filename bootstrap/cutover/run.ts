@@ -60,13 +60,12 @@ function addFollowerFacts({ context, hosts, sideEffects }: BootstrapRunContext):
     }
   };
   const collectFacts: SideEffects['collectFacts'] = async () => {
-    const seen = await sideEffects.collectFacts();
+    const names = context.spec.nodes.map(({ name }) => name);
+    const [seen, answers] = await Promise.all([sideEffects.collectFacts(), Promise.all(names.map(read))]);
     if ('lost' in seen) return seen;
-    const names = Object.keys(seen.facts.hosts);
-    needsOldServer = names.includes(context.layout.first.name) && !hasMovedIn(context, seen.facts);
-    const answers = await Promise.all(names.map(read));
     const lost = answers.find((answer) => 'code' in answer);
     if (lost !== undefined) return { lost };
+    needsOldServer = Object.hasOwn(seen.facts.hosts, context.layout.first.name) && !hasMovedIn(context, seen.facts);
     return { facts: { ...seen.facts, followers: new Map(answers.filter((answer) => Array.isArray(answer))) } };
   };
   return { ...sideEffects, collectFacts };

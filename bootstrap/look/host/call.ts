@@ -152,11 +152,14 @@ function describeExecutable(known: KnownHash | undefined): readonly HashedFile[]
 export async function lookAtHost(exec: Exec, request: LookRequest): Promise<LookAnswer> {
   const paths = Map.groupBy(request.files, findReader);
   const user = await findUser(request.user, exec);
+  const cluster = readUnitsAndCib(exec, request);
+  // Both agents write this value into the primary's status attribute.
+  const hasPrimary = cluster.then(({ cib = '' }) => cib.includes('value="PRI"'));
   const [postgres, units, node, known, hidden, theirs] = await Promise.all([
     request.node
-      ? readPostgres(user && actAs(user, exec), request.node.postgres)
+      ? readPostgres(user && actAs(user, exec), request.node.postgres, hasPrimary)
       : { data: { state: 'absent' } as const },
-    readUnitsAndCib(exec, request),
+    cluster,
     request.node && readNode(exec, request.node, request.user),
     hashExecutable(executablePath, request.known),
     hashAs(exec, 'hacluster', paths.get('hacluster')),

@@ -103,9 +103,16 @@ async function readData(owner: Owner, question: Question): Promise<PostgresAnswe
   return { data: facts, access: owner.read(() => readAccessFile(`${data}/pg_hba.conf`)), ...server };
 }
 
-/** The server logs a role that pg_hba.conf refuses, but not a client that leaves when it is asked for its password. */
-async function pingVip({ exec, read }: Owner, { vip, bindir, port }: Question): Promise<boolean> {
-  if (vip === undefined || !exists(`${bindir}/pg_isready`)) return false;
+/**
+ * The server logs a role that pg_hba.conf refuses, but not a client that leaves when it is asked for its password.
+ * Without a primary no host has the address, and the attempt would hold up each look for its three seconds.
+ */
+async function pingVip(
+  { exec, read }: Owner,
+  { vip, bindir, port }: Question,
+  hasPrimary: Promise<boolean>,
+): Promise<boolean> {
+  if (vip === undefined || !exists(`${bindir}/pg_isready`) || !(await hasPrimary)) return false;
   const { address, role, certificate = '' } = vip;
   const { code } = await exec({
     argv: [`${bindir}/pg_isready`, '-q', '-t', '3', '-h', address, '-p', String(port), '-U', role, '-d', 'postgres'],
@@ -141,11 +148,15 @@ async function readWalVolume({ exec, read }: Owner, { wal, data }: Question): Pr
 }
 
 /** `owner`: undefined if the service user does not exist. Data that it cannot read count as foreign. */
-export async function readPostgres(owner: Owner | undefined, question: Question): Promise<PostgresAnswer> {
+export async function readPostgres(
+  owner: Owner | undefined,
+  question: Question,
+  hasPrimary: Promise<boolean>,
+): Promise<PostgresAnswer> {
   if (owner === undefined) return { data: findUnreadData(question.data) ?? { state: 'foreign', version: 0, was: '' } };
   const [ofData, vipAnswers, runnablePrograms, walVolume, archive, repository, site] = await Promise.all([
     readData(owner, question),
-    pingVip(owner, question),
+    pingVip(owner, question, hasPrimary),
     listRunnable(owner, question.programs),
     readWalVolume(owner, question),
     question.archive === undefined ? undefined : readArchive(owner.exec, question.archive),

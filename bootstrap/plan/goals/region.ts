@@ -135,8 +135,9 @@ function findPrimaryProblems({ spec }: RegionContext, facts: Facts, name: string
         `no node has ${address}`,
       ),
     ),
-    ...Object.entries(facts.hosts).flatMap(([from, { vipAnswers }]) =>
-      listProblemUnless(vipAnswers, `${from}: no answer from PostgreSQL at ${vip}`),
+    // A node without Pacemaker does not try the address.
+    ...Object.entries(facts.hosts).flatMap(([from, { vipAnswers, cluster }]) =>
+      listProblemUnless(vipAnswers || cluster === undefined, `${from}: no answer from PostgreSQL at ${vip}`),
     ),
   ];
 }

@@ -13,6 +13,7 @@ import { asRoot } from '../skipping.ts';
 import { buildDesiredConfiguration } from '../../../bootstrap/plan/cib/desired-configuration.ts';
 import { findPrimary } from '../../../bootstrap/plan/goals/region.ts';
 import { listGoals } from '../../../bootstrap/plan/plan.ts';
+import { answerCall } from './pretend-calls.ts';
 import { aFile, aContext, aSpec, PretendHosts } from './pretend-hosts.ts';
 import { inIpv6, withNames } from './pretend-addresses.ts';
 
