@@ -1,5 +1,6 @@
 // Collects the planner's statistics after a major upgrade. That work runs beside the clones: queries are slow without
 // statistics, and no failover is possible without a standby, so neither may wait for the other.
+import type { Hosts } from '../lib/host/hosts.ts';
 import { describeError } from '../lib/jobs/job.ts';
 import { createStep, type Procedure, type Step } from './procedure.ts';
 import { clientArgv, runAsPostgres, type ConnectedRegion } from './region.ts';
@@ -13,8 +14,11 @@ async function collectStatistics(region: ConnectedRegion, { successor, to }: Pro
 
 /** Returns the clones, of which the first starts the collection, and the step that waits for its end. */
 export function addStatistics(region: ConnectedRegion, procedure: Procedure, clones: readonly Step[]): readonly Step[] {
+  // The clones ask the same node for the cluster's state, and may record their steps there.
+  const run: Hosts['run'] = (node, command) => region.hosts.run(node, { ...command, isBeside: true });
+  const beside = { ...region, hosts: { ...region.hosts, run } };
   let collecting: Promise<string | undefined> | undefined;
-  const collect = () => (collecting ??= collectStatistics(region, procedure).then(() => undefined, describeError));
+  const collect = () => (collecting ??= collectStatistics(beside, procedure).then(() => undefined, describeError));
   const startBeside = (step: Step): Step => ({
     ...step,
     run: () => {

@@ -2,7 +2,6 @@
 import { getCurrentChange, type HoldingHosts } from '../changes/current.ts';
 import { stepVariable } from './login/caller.ts';
 import type { Hosts } from './hosts.ts';
-import type { Argv } from './processes/exec.ts';
 import { startLockHolder } from './processes/long-running.ts';
 import { resolveConfiguredPath } from './files/transfer.ts';
 import { isOwnAddress } from './network/own-addresses.ts';
@@ -99,10 +98,12 @@ export function connectHosts(
     nodes.map(({ name, address }) => [name, isOwnAddress(address) ? 'this host' : { ...login, name, address }]),
     mode === 'patient' ? {} : mode === 'impatient' ? { aliveSeconds: 2, aliveCount: 2 } : mode,
   );
-  const prefix: Argv = [...usualSettingsArgv, ...(mode === 'patient' ? runLockedArgv : [])];
   return {
     ...connections,
-    run: (name, command) => connections.run(name, { ...command, argv: [...prefix, ...command.argv] }),
+    run: (name, { isBeside = false, ...command }) => {
+      const lock = mode === 'patient' && !isBeside ? runLockedArgv : [];
+      return connections.run(name, { ...command, argv: [...usualSettingsArgv, ...lock, ...command.argv] });
+    },
   };
 }
 

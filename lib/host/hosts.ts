@@ -4,10 +4,15 @@ import { OperationalError, type Argv, type Exec, type Result } from './processes
 import type { CommandWithInputFile } from './processes/local.ts';
 import { sshFailureCode } from './ssh/ssh.ts';
 
+export type HostCommand = CommandWithInputFile & {
+  /** The command runs beside the others of its run. Otherwise a run's commands on one node wait for each other. */
+  readonly isBeside?: boolean;
+};
+
 export type Hosts = {
   readonly names: readonly string[];
   /** Runs a command on the host with this name. */
-  readonly run: (name: string, command: CommandWithInputFile) => Promise<Result>;
+  readonly run: (name: string, command: HostCommand) => Promise<Result>;
 };
 
 /** Makes a node call on a host, and returns its answer. Throws `OperationalError` if the call or the connection fails. */

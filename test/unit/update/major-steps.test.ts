@@ -45,7 +45,8 @@ it('the statistics begin with the clones, and do not delay them', async () => {
   const { procedure } = await planProcedure(region, {});
   const { promise, resolve } = Promise.withResolvers<{ code: number; stdout: string; stderr: string }>();
   const asked: string[] = [];
-  const run: Hosts['run'] = (_, { argv }) => {
+  const run: Hosts['run'] = (_, { argv, isBeside }) => {
+    expect(isBeside).toBe(true); // the node's lock would keep the commands of the clones waiting
     asked.push(argv.join(' '));
     return promise;
   };
