@@ -1,7 +1,7 @@
 // Prevents root from running PostgreSQL's programs with root's rights. These programs read files that another user can
 // write, and some of the programs run commands from those files.
 import { basename } from 'node:path';
-import type { Command } from './exec.ts';
+import type { Argv, Command } from './exec.ts';
 
 const serverProgramNames = new Set([
   'postgres',
@@ -27,7 +27,46 @@ const serverProgramNames = new Set([
  */
 export const confinementName = 'cfha-confine';
 
+/**
+ * These programs run none of their arguments. Their paths may have any name: /srv/postgres, /dev/data/postgres, or the
+ * server's own file, whose SELinux type is read.
+ */
+const fileTools = new Set([
+  'cat',
+  'chcon',
+  'chmod',
+  'chown',
+  'cmp',
+  'cp',
+  'du',
+  'ls',
+  'mkdir',
+  'realpath',
+  'rm',
+  'stat',
+  'sync',
+  'test',
+  'blkid',
+  'blockdev',
+  'findfs',
+  'findmnt',
+  'lsblk',
+  'mkfs.ext4',
+  'mkfs.xfs',
+  'mount',
+  'umount',
+  'wipefs',
+  'dpkg-query',
+  'matchpathcon',
+  'restorecon',
+  'rpm',
+  'sbd',
+  'vgcreate',
+]);
+
 const isServerProgram = (word: string): boolean => word.startsWith('/') && serverProgramNames.has(basename(word));
+
+const findServerProgram = (argv: Argv): number => (fileTools.has(argv[0]) ? -1 : argv.findIndex(isServerProgram));
 
 function changesUser(word: string, next: string | undefined): boolean {
   const name = basename(word);
@@ -40,7 +79,7 @@ function changesUser(word: string, next: string | undefined): boolean {
  */
 export function refuseServerProgramAsRoot({ argv, as }: Pick<Command, 'argv' | 'as'>): void {
   if (process.geteuid?.() !== 0 || (as !== undefined && as.uid !== 0)) return;
-  const at = argv.findIndex(isServerProgram);
+  const at = findServerProgram(argv);
   // runuser need not be the first word. A wrapper may precede it, such as the program that protects a postmaster from
   // the OOM killer.
   if (at < 0 || argv.slice(0, at).some((word, n) => changesUser(word, argv[n + 1]))) return;

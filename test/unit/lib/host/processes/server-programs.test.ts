@@ -55,3 +55,12 @@ it('names of users and units are no programs', () => {
   ] as const)
     expect(() => refuseServerProgramAsRoot({ argv })).not.toThrow();
 });
+
+it('a file, a directory or a device may be named like a program', () => {
+  for (const argv of [
+    ['stat', '-c', '%C', '--', '/usr/bin/postgres'],
+    ['findmnt', '--mountpoint', '/srv/postgres'],
+    ['mkfs.xfs', '-q', '/dev/data/postgres'],
+  ] as const)
+    expect(() => refuseServerProgramAsRoot({ argv })).not.toThrow();
+});
