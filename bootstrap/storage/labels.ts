@@ -140,7 +140,9 @@ export async function readLabels(exec: Exec, question: LabelQuestion): Promise<L
 /** Adds a rule to the policy, or changes the one that exists. */
 async function setRule(exec: Exec, kind: 'fcontext' | 'port', words: readonly string[]): Promise<void> {
   const { code, failure } = await exec({ argv: ['semanage', kind, '-a', ...words] });
-  if (failure === 'not found') throw new OperationalError('semanage is missing: install policycoreutils-python-utils');
+  // 127 comes from the shell that gives semanage its pipes.
+  if (failure === 'not found' || code === 127)
+    throw new OperationalError('semanage is missing: install policycoreutils-python-utils');
   if (code !== 0) await runChecked(exec, ['semanage', kind, '-m', ...words]);
 }
 

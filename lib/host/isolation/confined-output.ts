@@ -11,8 +11,14 @@ const confinedProgram = /^\/.*\/(?:pg_ctl|postgres|postmaster|initdb)$/;
 const isConfinedUnderPacemaker = ([program]: Argv): boolean =>
   ['nft', 'ip'].includes(program) && process.env['OCF_RESOURCE_INSTANCE'] !== undefined;
 
+/** These enter domains of their own even from an administrator's login (selinux-policy, unconfineduser.te). */
+const labellingPrograms = ['semanage', 'restorecon'];
+
 export function needsPipes(argv: Argv): boolean {
-  const isConfined = argv.some((word) => confinedProgram.test(word)) || isConfinedUnderPacemaker(argv);
+  const isConfined =
+    argv.some((word) => confinedProgram.test(word)) ||
+    labellingPrograms.includes(argv[0]) ||
+    isConfinedUnderPacemaker(argv);
   return isConfined && existsSync('/sys/fs/selinux/enforce');
 }
 
