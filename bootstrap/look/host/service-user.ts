@@ -61,9 +61,9 @@ export type PostgresAnswer = z.infer<typeof postgresAnswerSchema>;
 /** The service user chooses the pid, and only root can see the program of every process. */
 function isServerRunning({ read }: Owner, { data, bindir }: Question): boolean {
   const pid = read(() => readDataLine(data, 'postmaster.pid'));
-  return (
-    /^[1-9]\d*$/.test(pid) && readOrUndefined(() => readlinkSync(`/proc/${pid}/exe`)) === realPath(`${bindir}/postgres`)
-  );
+  const program = /^[1-9]\d*$/.test(pid) ? readOrUndefined(() => readlinkSync(`/proc/${pid}/exe`)) : undefined;
+  // An update of the package replaces the file of a server that keeps running.
+  return program?.replace(/ \(deleted\)$/, '') === realPath(`${bindir}/postgres`);
 }
 
 async function askServer({ exec }: Owner, question: Question): Promise<Pick<PostgresAnswer, 'server' | 'extensions'>> {

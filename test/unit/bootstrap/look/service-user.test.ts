@@ -1,8 +1,9 @@
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { afterEach, beforeEach, expect } from '@jest/globals';
 import {
   chmodSync,
   chownSync,
+  copyFileSync,
   mkdirSync,
   mkdtempSync,
   rmSync,
@@ -140,6 +141,21 @@ asRoot.it('a process id of another program is no server', async () => {
   ours();
   writeFileSync(join(data, 'postmaster.pid'), `${process.pid}\n`);
   expect((await facts()).server).toEqual({ state: 'stopped' });
+});
+
+asRoot.it('a server whose program an update has replaced still runs', async () => {
+  ours();
+  const file = join(folder, 'bin/postgres');
+  copyFileSync('/bin/sleep', file);
+  const server = spawn(file, ['60'], { argv0: 'sleep' });
+  try {
+    rmSync(file);
+    program('postgres', '');
+    writeFileSync(join(data, 'postmaster.pid'), `${server.pid}\n`);
+    expect((await facts()).server).toEqual({ state: 'unanswering' });
+  } finally {
+    server.kill();
+  }
 });
 
 asRoot.it('the executable is hashed again only after a change', async () => {
