@@ -69,10 +69,11 @@ function describeFailure({ code, stderr, failure }: Result): string {
   return failure ?? (lastLine || `exit code ${String(code)}`);
 }
 
-/** The answer is the last line, because the start-up file of a login shell may print lines too. */
+/** The answer ends the output, because the start-up file of a login shell may print too, even without a newline. */
 function readAnswerLine(output: string): unknown {
+  const line = output.trimEnd().split('\n').at(-1) ?? '';
   try {
-    return (JSON.parse(output.trimEnd().split('\n').at(-1) ?? '') as { answer?: unknown }).answer;
+    return (JSON.parse(line.slice(Math.max(0, line.search(/\{("answer":|\}$)/)))) as { answer?: unknown }).answer;
   } catch {
     throw new OperationalError('the output of the host is incomplete');
   }

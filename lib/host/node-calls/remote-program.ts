@@ -8,7 +8,7 @@ import { formatSize } from '../../units/size.ts';
 import type { Argv, Result } from '../processes/exec.ts';
 import type { CommandWithInputFile, ExecWithInputFile } from '../processes/local.ts';
 import type { LockHolderStartResult } from '../processes/long-running.ts';
-import { findOwnExecutable } from '../processes/own-executable.ts';
+import { findRunningExecutable } from '../processes/own-executable.ts';
 import { sshFailureCode } from '../ssh/ssh.ts';
 import { readBuildId } from './build-id.ts';
 import { buildVariable, findCallIndex, otherBuildCode, withProgram } from './protocol.ts';
@@ -30,13 +30,14 @@ const copyFolders = ['/var/tmp', '/run', '/tmp', '/usr/sbin'] as const;
 
 const [otherMachineCode, noFolderCode] = [3, 4];
 
+// The empty line ends what the start-up file of a login shell has printed.
 const holderScript = `bytes=$1; [ "$(uname -m)" = "$2" ] || { uname -m; exit ${otherMachineCode}; }
 shift 2
 for folder; do
   file=$(mktemp "$folder/cfha.XXXXXXXXXX") || continue
   exec 9<"$file"; rm -f -- "$file"; copy=/proc/$$/fd/9
   if chmod 0700 "$copy" && [ -x "$copy" ] && [ $(($(stat -f -c '%a * %S' "$folder"))) -ge "$bytes" ]; then
-    printf '%s\\n' "$copy" "$(readlink "$copy")" held
+    printf '%s\\n' '' "$copy" "$(readlink "$copy")" held
     exec cat >/dev/null
   fi
 done
@@ -75,7 +76,7 @@ export function addNodeCalls(host: string, connection: Connection): ExecWithInpu
   };
   return async (command) => {
     if (findCallIndex(command.argv) < 0) return connection.exec(command);
-    const executable = findOwnExecutable();
+    const executable = findRunningExecutable();
     return executable === undefined
       ? refuse(host, 'dist/cfha is not built. Run: npm run build')
       : call(command, executable);
