@@ -160,7 +160,7 @@ export const limits = {
     of: 'an answer of `postgres.source` in the preflight',
     max: megabyte,
     unit: 'bytes',
-    beyond: 'the rest is not read',
+    beyond: 'counts as no answer',
   },
   queryResult: { of: 'the result of a query', max: 16 * megabyte, unit: 'bytes' },
   healthResult: { of: 'the result of a query of `cfha serve`', max: 256 * kilobyte, unit: 'bytes' },
