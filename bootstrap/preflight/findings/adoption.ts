@@ -14,7 +14,7 @@ import { serviceUser } from '../../files/data-directory.ts';
 import { listRolePasswords } from '../../files/roles.ts';
 import { adoptionFiles } from '../../../region/inventory/paths.ts';
 import { listReadersIps, listVirtualIps } from '../../../region/inventory/virtual-ips.ts';
-import { findClusterFacts, getHostFacts, type Facts } from '../../look/facts.ts';
+import { findClusterFacts, type Facts } from '../../look/facts.ts';
 import type { Message } from '../../../region/messages.ts';
 import { listSharedObstacles } from '../../plan/cib/constraint-differences.ts';
 import { buildDesiredConfiguration } from '../../plan/cib/desired-configuration.ts';
@@ -186,11 +186,14 @@ function listSavedConfigurationFindings(
   isAdopted: boolean,
 ): Message[] {
   const { former } = adoptionFiles;
-  const isSaved = getOwn(getHostFacts(facts, first.name).files, former) !== undefined;
-  return isSaved || !isAdopted ? [] : [{ code: 'RELEASE_UNSAVED', host: first.name, file: former }];
+  const found = getOwn(facts.hosts, first.name);
+  const isUnsaved = found !== undefined && getOwn(found.files, former) === undefined;
+  return !isUnsaved || !isAdopted ? [] : [{ code: 'RELEASE_UNSAVED', host: first.name, file: former }];
 }
 
+/** A goal needs the facts of all nodes. A node that does not answer has a finding of its own. */
 function listHealthFindings(context: RegionContext, facts: Facts): Message[] {
+  if (context.spec.nodes.some(({ name }) => !Object.hasOwn(facts.hosts, name))) return [];
   const because = buildRegionHealthyGoal(context).lacks(facts).join('; ');
   return because === '' ? [] : [{ code: 'ADOPT_UNHEALTHY', because }];
 }

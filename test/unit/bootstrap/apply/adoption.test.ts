@@ -179,6 +179,11 @@ describe('the preflight of cfha adopt', () => {
     ]);
   });
 
+  it.each(['db1', 'db2'])('does not judge the health while %s does not answer', async (lost) => {
+    const others = Object.entries((await builtByHand()).facts.hosts).filter(([name]) => name !== lost);
+    expect(listAdoptionFindings(adopting, { hosts: Object.fromEntries(others) }, true)).toEqual([]);
+  });
+
   it('refuses settings outside the data directory, and an unhealthy cluster', async () => {
     const hosts = await builtByHand();
     setParameters(hosts, { config: '/etc/postgresql/15/main/postgresql.conf' });
