@@ -43,10 +43,11 @@ export type DrillStep<State> = StepAction<State> & Readonly<{ trial?: DeviceTria
 
 /**
  * Decides here what a step runs next on its host, so the host needs no cfha. `run` runs a command line there; a lost
- * connection or the step's time limit ends the program. `pause` waits for a second.
+ * connection or the step's time limit ends the program. `pause` waits for a second. `isEnding`: whether that limit is
+ * so near that a loop must end now to give its own reason.
  */
 export type StepProgram = (
-  host: Readonly<{ run: (line: string) => Promise<Result>; pause: () => Promise<void> }>,
+  host: Readonly<{ run: (line: string) => Promise<Result>; pause: () => Promise<void>; isEnding: () => boolean }>,
 ) => Promise<Result>;
 
 export const endProgram = (code: 0 | 1, stdout = ''): Result => ({ code, stdout, stderr: '' });

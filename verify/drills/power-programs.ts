@@ -9,17 +9,18 @@ export type PowerAction = 'on' | 'off' | 'status';
 /** The time limit of each call of a fence agent. */
 export const fenceAgentSeconds = 60;
 
+/** A second apart. A cloud answers slowly and also switches slowly, so it gets more than a minute. */
 const maxQueries = 60;
 
 /**
- * Waits up to a minute until the fence device reports a machine as off. `map`: the name of the setting that maps nodes
+ * Waits until the fence device reports a machine as off. `map`: the name of the setting that maps nodes
  * to machines, such as `pcmk_host_map`. Fails at once if the device reports the step's own host as off. That host is
  * evidently running, so the setting must have swapped the two machines.
  */
 export function awaitPowerOff(status: string, ownStatus: string, map: string): StepProgram {
-  return async ({ run, pause }) => {
+  return async ({ run, pause, isEnding }) => {
     const isOff = async (query: string): Promise<boolean> => (await run(query)).code === powerOffExitCode;
-    for (let n = 0; n < maxQueries; n++, await pause()) {
+    for (let n = 0; n === 0 || (n < maxQueries && !isEnding()); n++, await pause()) {
       if (await isOff(status)) return endProgram(0);
       if (await isOff(ownStatus))
         return endProgram(
@@ -34,11 +35,12 @@ export function awaitPowerOff(status: string, ownStatus: string, map: string): S
   };
 }
 
-/** Fails if the machine is still off after a minute: some fence devices wrongly report success. */
+/** Fails if the machine stays off: some fence devices wrongly report success. */
 export function switchPowerOn(on: string, status: string): StepProgram {
-  return async ({ run, pause }) => {
+  return async ({ run, pause, isEnding }) => {
     const { stdout, stderr } = await run(on);
-    for (let n = 0; n < maxQueries; n++, await pause()) if ((await run(status)).code === 0) return endProgram(0);
+    for (let n = 0; n === 0 || (n < maxQueries && !isEnding()); n++, await pause())
+      if ((await run(status)).code === 0) return endProgram(0);
     return endProgram(
       1,
       `${stdout}${stderr}the fence device reported success, but the machine is still off: switch it on by hand`,

@@ -86,15 +86,19 @@ export async function runOnHost(
 ): Promise<Result> {
   if (typeof script === 'string') return runScript(hosts, on, { text: `${script}\n`, seconds });
   const endMs = monotonicMs() + seconds * 1000;
+  let lastRunMs = 0;
+  const isEnding = (): boolean => endMs - monotonicMs() < 3 * lastRunMs + 2000;
   const run = async (line: string): Promise<Result> => {
-    const left = Math.ceil((endMs - monotonicMs()) / 1000);
+    const startMs = monotonicMs();
+    const left = Math.ceil((endMs - startMs) / 1000);
     if (left <= 0) throw new HostLost({ code: undefined, failure: 'timed out', stdout: '', stderr: '' });
     const result = await runScript(hosts, on, { text: `${line}\n`, seconds: left });
+    lastRunMs = monotonicMs() - startMs;
     if (findConnectionError(result) !== undefined) throw new HostLost(result);
     return result;
   };
   try {
-    return await script({ run, pause: () => sleep(1000) });
+    return await script({ run, pause: () => sleep(1000), isEnding });
   } catch (error) {
     if (error instanceof HostLost) return error.result;
     throw error;

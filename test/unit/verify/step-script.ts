@@ -9,5 +9,7 @@ export function playScript(script: string | StepProgram, adapt: (line: string) =
     const { status, stdout, stderr } = spawnSync('sh', { input: `${adapt(line)}\n`, encoding: 'utf8' });
     return Promise.resolve({ code: status ?? undefined, stdout, stderr });
   };
-  return typeof script === 'string' ? run(script) : script({ run, pause: () => Promise.resolve() });
+  return typeof script === 'string'
+    ? run(script)
+    : script({ run, pause: () => Promise.resolve(), isEnding: () => false });
 }
