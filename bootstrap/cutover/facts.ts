@@ -1,9 +1,10 @@
 // What the goals and findings of a move ask about the followers and the old server. Pure.
+import { getOwn } from '../../lib/own-property.ts';
 import type { Login, OldServer } from '../../node/follower/old-server.ts';
 import type { FollowerRecord } from '../../node/follower/record.ts';
 import { judgeStream, type Stream } from '../../node/follower/stream.ts';
 import type { RegionContext } from '../context.ts';
-import { getHostFacts, type Facts } from '../look/facts.ts';
+import type { Facts } from '../look/facts.ts';
 
 /** Throws for a region file without `postgres.source.clone`. */
 export function getLogin({ spec, passwords }: RegionContext): Login {
@@ -35,9 +36,9 @@ export function findStream(context: RegionContext, facts: Facts, node: string): 
   return old && judgeStream(old, context.spec.region, node);
 }
 
-/** Whether the first node's copy has become the region's data. From then on, the old server no longer matters. */
+/** Whether the first node's copy has become the region's data. From then on, it needs nothing from the old server. */
 export const hasMovedIn = ({ layout }: RegionContext, facts: Facts): boolean =>
-  getHostFacts(facts, layout.first.name).data.state === 'ours';
+  getOwn(facts.hosts, layout.first.name)?.data.state === 'ours';
 
 /** Whether a cutover has stopped the old server, and no administrator has made it a primary again. */
 export function isOldServerStopped(context: RegionContext, facts: Facts): boolean {

@@ -7,7 +7,15 @@ import type { Message } from '../../region/messages.ts';
 import type { RegionContext } from '../context.ts';
 import type { Facts } from '../look/facts.ts';
 import { listNodeNames } from '../plan/goals/nodes.ts';
-import { findRecord, findStream, getLogin, hasMovedIn, isOldServerStopped, listFollowingNodes } from './facts.ts';
+import {
+  findOldServer,
+  findRecord,
+  findStream,
+  getLogin,
+  hasMovedIn,
+  isOldServerStopped,
+  listFollowingNodes,
+} from './facts.ts';
 import { findFollowerProblem } from './follow-goals.ts';
 
 /** `remedy` has no full stop. */
@@ -38,7 +46,13 @@ function listEarlyFindings(context: RegionContext, facts: Facts, old: OldServer)
 
 /** From here on the copies may be the only complete data, so only the cutover may continue. */
 function listLateFindings(context: RegionContext, facts: Facts): Message[] {
-  if (context.move === 'cutover') return [];
+  if (context.move === 'cutover')
+    return findOldServer(context, facts)?.isStandby === false
+      ? refuse(
+          'the old server accepts writes, and the data of the region follow it no more',
+          'Each side may have commits that the other lacks. To stay on that server, let the region serve no client. To use the region, shut that server down, and run cfha cutover again',
+        )
+      : [];
   if (!hasMovedIn(context, facts))
     return refuse(
       'a cutover has stopped the old server',

@@ -48,8 +48,10 @@ function selectStage(context: RegionContext, facts: Facts): MoveStage | undefine
   return follows ? 'follow' : 'copy';
 }
 
-function addFollowerFacts({ context, hosts, sideEffects }: BootstrapRunContext): SideEffects {
+function addFollowerFacts({ request, context, hosts, sideEffects }: BootstrapRunContext): SideEffects {
   let needsOldServer = true;
+  // An administrator may have made the old server a primary again since an earlier run.
+  let isUnchecked = request.move === 'cutover';
   const read = async (on: string): Promise<[string, FollowerFacts] | Message> => {
     const login = needsOldServer && on === context.layout.first.name ? getLogin(context) : undefined;
     try {
@@ -65,10 +67,15 @@ function addFollowerFacts({ context, hosts, sideEffects }: BootstrapRunContext):
     if ('lost' in seen) return seen;
     const lost = answers.find((answer) => 'code' in answer);
     if (lost !== undefined) return { lost };
-    needsOldServer = Object.hasOwn(seen.facts.hosts, context.layout.first.name) && !hasMovedIn(context, seen.facts);
+    needsOldServer =
+      Object.hasOwn(seen.facts.hosts, context.layout.first.name) && (isUnchecked || !hasMovedIn(context, seen.facts));
     return { facts: { ...seen.facts, followers: new Map(answers.filter((answer) => Array.isArray(answer))) } };
   };
-  return { ...sideEffects, collectFacts };
+  const act: SideEffects['act'] = (command) => {
+    isUnchecked = false;
+    return sideEffects.act(command);
+  };
+  return { ...sideEffects, collectFacts, act };
 }
 
 function announceWritable({ request, context: { spec } }: BootstrapRunContext, sideEffects: SideEffects): SideEffects {
@@ -96,10 +103,12 @@ async function collectMoveFindings(
 ): Promise<Message[]> {
   const { move } = context;
   if (move === 'prepare') return (await collectUsual()).filter((one) => !isAboutLiveSource(one));
-  if (move === 'copy' || (move === 'cutover' && isRegionBuilt(context, facts))) return collectUsual();
+  if (move === 'copy') return collectUsual();
   const own = listMoveFindings(context, facts);
+  if (move === 'abort' || own.some(isRefusal)) return own;
+  if (isRegionBuilt(context, facts)) return collectUsual();
   // Once the old server is stopped, the slow tests would be downtime.
-  if (move === 'abort' || isOldServerStopped(context, facts) || own.some(isRefusal)) return own;
+  if (isOldServerStopped(context, facts)) return own;
   // A copy has taken its room already.
   const hasCopies = listFollowingNodes(facts).length > 0;
   return [...(await collectUsual()).filter((one) => !(hasCopies && isAboutSpace(one))), ...own];

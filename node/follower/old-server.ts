@@ -126,11 +126,20 @@ export const stopOldServerCall = defineNodeCall({
     ),
 });
 
+// A cutover that failed before the shutdown has left this file, with which the next start would be read-only.
+const findBarSql = "SELECT WHERE NOT pg_is_in_recovery() AND (pg_stat_file('standby.signal', true)).size IS NOT NULL";
+const unbarSql = "COPY (SELECT WHERE false) TO PROGRAM 'rm standby.signal && sync .'";
+
+/** Leaves the old server as it was before the move. */
 export const dropSlotsCall = defineNodeCall({
   name: 'drop-follower-slots',
   request: z.object({ login: loginSchema, slots: z.array(z.string()) }),
   answer: z.void(),
-  run: ({ login, slots }) => withOldServer(login, (session) => dropSlots(session, slots)),
+  run: ({ login, slots }) =>
+    withOldServer(login, async (session) => {
+      if ((await session.query(findBarSql)).length > 0) await session.query(unbarSql);
+      await dropSlots(session, slots);
+    }),
 });
 
 /** A WAL sender may outlive its standby by a moment, or by wal_sender_timeout after a power loss. */

@@ -86,17 +86,21 @@ const replaySchema = z.object({
   replayed: z.string(),
   isStreaming: z.boolean(),
   isPaused: z.boolean(),
-  /** Whether the last restartpoint is a shutdown checkpoint of the old server at or after the given position. */
+  /** Whether the last replayed record is a shutdown checkpoint of the old server at or after the given position. */
   hasShutdown: z.boolean(),
 });
 
 type Replay = z.infer<typeof replaySchema>;
 
+/** The record of a checkpoint has 120 bytes, and may span the header of a page. No write fits into the difference. */
+const maxCheckpointBytes = 160;
+
 // Only the checkpoint of a shutdown is its own redo point, and names no running transaction (CreateCheckPoint, xlog.c).
 const formatReplaySql = (stopLsn: string): string => `SELECT pg_last_wal_replay_lsn()::text AS replayed,
   EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming') AS "isStreaming",
   pg_is_wal_replay_paused() AS "isPaused",
-  checkpoint_lsn = redo_lsn AND oldest_active_xid = '0' AND checkpoint_lsn >= '${stopLsn}' AS "hasShutdown"
+  checkpoint_lsn = redo_lsn AND oldest_active_xid = '0' AND checkpoint_lsn >= '${stopLsn}'
+    AND pg_last_wal_replay_lsn() - checkpoint_lsn <= ${maxCheckpointBytes} AS "hasShutdown"
 FROM pg_control_checkpoint()`;
 
 /** Returns undefined while the server gives no session. With `stopLsn`, it makes a restartpoint first. */
@@ -209,7 +213,7 @@ export const completeFollowerCall = defineNodeCall({
       const read = (): Promise<Replay | undefined> => readReplay(exec, record, record.stopLsn);
       if (!(await waitForReplay(exec, read, ({ hasShutdown }) => hasShutdown)))
         throw new OperationalError(
-          `the last record of ${record.source.address} has not arrived. If that server is still shutting down, wait. If it is down, start it: it comes up read-only, and sends the rest. Then run the command again`,
+          `the last record of ${record.source.address} has not arrived. If that server is still shutting down, wait. If it is down, start it: it comes up read-only, and sends the rest. Then run the command again. If it has crashed or has been a primary since, remove standby.signal from its data directory and start it first`,
         );
       saveFollowerRecord({ ...record, stage: 'complete' });
     }

@@ -85,6 +85,8 @@ describe('a cutover', () => {
     [/MOVE_REFUSED.*db2 does not stream/, factsOf(withSecond({ isStreaming: false }), following)],
     [/MOVE_REFUSED.*behind/, factsOf(withSecond({ lagBytes: 2 ** 30 }), following)],
     [/MOVE_REFUSED.*is a primary again/, factsOf(primary, complete)],
+    [/MOVE_REFUSED.*accepts writes/, factsOf(primary, complete, 'ours')],
+    [/SOURCE_UNUSABLE.*not read/, { hosts: {}, followers: new Map() }],
     [/SOURCE_HAS_STANDBYS.*: 10.0.0.9$/, factsOf({ ...primary, standbys: ['cfha_dc1_db1', '10.0.0.9'] }, following)],
   ])('is refused with %s', (pattern, facts) => expect(say('cutover', facts)).toMatch(pattern));
 
