@@ -66,7 +66,10 @@ const fileTools = new Set([
 
 const isServerProgram = (word: string): boolean => word.startsWith('/') && serverProgramNames.has(basename(word));
 
-const findServerProgram = (argv: Argv): number => (fileTools.has(argv[0]) ? -1 : argv.findIndex(isServerProgram));
+function findServerProgram(argv: Argv): number {
+  const program = argv[0] === 'timeout' ? argv[argv.findIndex((word) => /^\d+$/.test(word)) + 1] : argv[0];
+  return fileTools.has(program ?? '') ? -1 : argv.findIndex(isServerProgram);
+}
 
 function changesUser(word: string, next: string | undefined): boolean {
   const name = basename(word);

@@ -59,6 +59,7 @@ it('names of users and units are no programs', () => {
 it('a file, a directory or a device may be named like a program', () => {
   for (const argv of [
     ['stat', '-c', '%C', '--', '/usr/bin/postgres'],
+    ['timeout', '20', 'stat', '--', '/usr/bin/postgres'],
     ['findmnt', '--mountpoint', '/srv/postgres'],
     ['mkfs.xfs', '-q', '/dev/data/postgres'],
   ] as const)
