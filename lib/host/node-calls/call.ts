@@ -64,9 +64,10 @@ export function parseCallAnswer<Answer>(
   );
 }
 
+/** The error follows the progress. It is the last line, unless it is a defect, which a stack trace follows. */
 function describeFailure({ code, stderr, failure }: Result): string {
-  const lastLine = stderr.trim().split('\n').at(-1) ?? '';
-  return failure ?? (lastLine || `exit code ${String(code)}`);
+  const error = (/internal error: .*/s.exec(stderr) ?? /.*$/.exec(stderr.trim()))?.[0].trim() ?? '';
+  return failure ?? (error || `exit code ${String(code)}`);
 }
 
 /** The answer ends the output, because the start-up file of a login shell may print too, even without a newline. */

@@ -3,6 +3,7 @@
 import { defectReportAdvice } from '../../../meta/defect-report.ts';
 import { cleanLines } from '../foreign-text.ts';
 import { describeSystemError, formatStack } from '../system-error.ts';
+import { OperationalError } from './exec.ts';
 
 /**
  * Repairs the timers of Node.js after a start from a snapshot. The snapshot still has the expiry time of a timer from
@@ -15,10 +16,11 @@ function repairTimers(): void {
 }
 
 /**
- * Returns the message for an error that no code has handled. Only an error that is not the operating system's is a
- * defect.
+ * Returns the message for an error that no code has handled. An error of the operating system and an
+ * `OperationalError` are no defects.
  */
 export function formatUnhandledError(error: unknown): string {
+  if (error instanceof OperationalError) return `${error.message}\n`;
   return `${describeSystemError(error) ?? `internal error: ${formatStack(error)}\n${defectReportAdvice}`}\n`;
 }
 

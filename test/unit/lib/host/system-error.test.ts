@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { expect, it } from '@jest/globals';
 import { convertErrorToResult, formatActionResult } from '../../../../agent/stderr-summary.ts';
+import { OperationalError } from '../../../../lib/host/processes/exec.ts';
 import { formatUnhandledError } from '../../../../lib/host/processes/snapshot-start.ts';
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
 import { withErrorPath } from '../../../../lib/host/system-error.ts';
@@ -43,3 +44,6 @@ it('a program that the kernel does not start is not called missing', async () =>
   expect((await createSpawnExec()({ argv: ['true', 'x'.repeat(3_000_000)] })).failure).toMatch(
     /^not started: .*E2BIG/,
   ));
+
+it('a failure that has its own message is no defect', () =>
+  expect(formatUnhandledError(new OperationalError('cfha cannot run on db1'))).toBe('cfha cannot run on db1\n'));

@@ -13,3 +13,15 @@ it.each(['', 'Welcome\n', '\u001b]0;{db1}\u0007'])('the answer is found after %j
 it('a part of an answer is refused', () => {
   expect(() => parse('{"answer":{"files":{}')).toThrow('incomplete');
 });
+
+it.each([
+  ['10 %\nthe disk is full\n', 'the disk is full'],
+  [
+    '10 %\ncfha: internal error: TypeError\n    at look\nReport it.\n',
+    'internal error: TypeError\n    at look\nReport it.',
+  ],
+])('a failure is told without the progress before it: %j', (stderr, message) => {
+  expect(() => parseCallAnswer({ name: 'any', answer: z.unknown() }, { code: 1, stdout: '', stderr })).toThrow(
+    expect.objectContaining({ message }),
+  );
+});
