@@ -38,8 +38,8 @@ describe('the threat model', () => {
       for (const [, file = '', name = ''] of named) {
         expect([file, existsSync(join(root, file))]).toEqual([file, true]);
         const text = readFileSync(join(root, file), 'utf8');
-        // The start of a test's name, or of a case's.
-        const begins = [`'`, '"', '`'].flatMap((quote) => [`(${quote}${name}`, `name: ${quote}${name}`]);
+        // The start of a test's name, or of a case's, which may be a row of a table.
+        const begins = [`'`, '"', '`'].flatMap((quote) => ['(', '[', 'name: '].map((start) => start + quote + name));
         expect([name, begins.some((words) => text.includes(words))]).toEqual([name, true]);
       }
     },
