@@ -37,7 +37,7 @@ async function followAndMove(old: OldServer): Promise<void> {
     await breakAndMendStream(old);
     await expectCfha(stage, 0, 'cutover', '--plan');
     expect(await old.isWritable(), 'the plan has stopped the old server');
-    expectText(await expectCfha(stage, 0, 'cutover', '--yes'), /Clients may start now[^]*region dc1: healthy/);
+    expectText(await expectCfha(stage, 0, 'cutover', '--yes'), /Clients may start now[^]*that the region is healthy/);
   });
   stage.say(`     the client waited ${seconds.toFixed(1)} s`);
   await old.start();
