@@ -20,7 +20,7 @@ it.each([
     '10 %\ncfha: internal error: TypeError\n    at look\nReport it.\n',
     'internal error: TypeError\n    at look\nReport it.',
   ],
-])('a failure is told without the progress before it: %j', (stderr, message) => {
+])('a failure is reported without the progress before it: %j', (stderr, message) => {
   expect(() => parseCallAnswer({ name: 'any', answer: z.unknown() }, { code: 1, stdout: '', stderr })).toThrow(
     expect.objectContaining({ message }),
   );
