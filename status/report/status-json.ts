@@ -39,7 +39,7 @@ export function buildStatusJson(facts: Region, status: RegionStatus) {
     loss_bytes: status.lossBytes,
     change: change && { phase: change.phase, node: change.node, says: change.says },
     work: listWorkJson(facts.work),
-    discarded: facts.work?.losses && listLossesJson(facts),
+    discarded: listMeasuredLosses(facts),
     problems,
     warnings,
     conditions: status.judgement.verdicts.map(buildCondition),
@@ -74,6 +74,8 @@ export function buildStatusJson(facts: Region, status: RegionStatus) {
 
 /** Only a pair of sites has `streams`. */
 type RegionNode = Required<{ [Key in keyof ReportedNode as Exclude<Key, 'streams'>]: ReportedNode[Key] }>;
+
+const listMeasuredLosses = (facts: Region) => facts.work?.losses && listLossesJson(facts);
 
 /** The code is never 0 while a monitoring alert would fire. */
 const countWarningsIn = ({ code, warnings }: RegionStatus): StatusExitCode =>
