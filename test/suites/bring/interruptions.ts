@@ -39,26 +39,31 @@ export async function interrupt(move: Move, source: Source, { at, file }: { at: 
   expectEqual(killed, 'Error: killed', `interrupted at ${file}`);
 }
 
-/** Ends a run after `count` commands. Returns false if the run has no more commands, and so has completed. */
-async function endAfter(move: Move, source: Source, count: number): Promise<boolean> {
+/** Ends a run after `count` commands. Returns the summary of the next one; undefined if the run has completed. */
+async function endAfter(move: Move, source: Source, count: number): Promise<string | undefined> {
   const end = new Error('ended');
-  let started = 0;
+  const summaries: string[] = [];
   try {
-    await bring(move, source, () => (started++ === count ? Promise.reject(end) : Promise.resolve()));
-    return false;
+    await bring(move, source, ({ summary }) =>
+      summaries.push(summary) > count ? Promise.reject(end) : Promise.resolve(),
+    );
+    return undefined;
   } catch (error) {
     if (error !== end) throw error;
-    return true;
+    return summaries.at(-1);
   }
 }
 
-/** Each run gets one command further than the run before. Until the last run, the region has no data directory. */
+/** Only this command follows the rename of the complete copy. */
+const afterRename = 'mark the tablespaces as complete';
+
+/** Each run gets one command further than the run before. Until the rename, the region has no data directory. */
 export async function interruptAfterEachCommand(move: Move, source: Source): Promise<void> {
   await createSource(move);
   const before = await describeContent(move.from);
   if ('upgrade' in source) await stopSource(move);
   let count = 1;
-  for (; await endAfter(move, source, count); count++) {
+  for (; ((await endAfter(move, source, count)) ?? afterRename) !== afterRename; count++) {
     expectEqual(existsSync(join(move.to.root, 'main')), false, `the region has data after ${count} commands`);
     expectEqual(await refusal(move, source), undefined, `the preflight after ${count} commands`);
   }
