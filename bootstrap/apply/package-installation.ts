@@ -44,9 +44,12 @@ export async function surveyAndInstall(
   forbids: (findings: readonly Message[]) => boolean,
 ): Promise<SurveyOutcome> {
   const { request, hosts } = given;
-  // A survey would stall the other change, and a plan would show its intermediate state.
   const busy = request.mode === 'check' ? undefined : await findLockedNode(hosts, hosts.names);
-  return busy === undefined ? surveyFreeNodes(given, forbids) : refuse(request, busy);
+  if (busy === undefined) return surveyFreeNodes(given, forbids);
+  // The survey of a run would stall the other change. That of a plan takes no lock.
+  if (request.mode !== 'plan' || busy.code !== 'HOST_LOCKED') return refuse(request, busy);
+  request.printer.hint(`warning: another change is under way: ${busy.holder}`);
+  return surveyFreeNodes(given, forbids);
 }
 
 async function surveyFreeNodes(

@@ -58,6 +58,8 @@ async function locked(stage: Stage): Promise<void> {
     await waitUntil('the lock is held', holds, 10);
     const text = await expectBootstrap(stage, 2);
     expect(text.includes('HOST_LOCKED') && text.includes('anna'), `it does not say who:\n${text}`);
+    const plan = await expectBootstrap(stage, 0, '--plan');
+    expect(plan.includes('warning: another change is under way: anna'), `the plan does not warn:\n${plan}`);
   } finally {
     child.kill('SIGKILL');
     await stage.on(stage.nodes[1], ['sh', '-c', 'fuser -k /run/cfha-region.lock; rm -f /run/cfha-region.holder']);

@@ -54,9 +54,10 @@ async function playUpdate(team: Team): Promise<void> {
     'verify region.yaml --yes',
   ])
     assert.match(await bob.expectExit(2, line), /another change is under way: cfha update by alice/);
-  for (const command of ['cleanup', 'switchover', 'update', 'stop'])
+  for (const command of ['cleanup', 'switchover', 'update', 'stop', 'apply'])
     assert.match((await bob.cfha(`${command} region.yaml --plan`)).text, /warning: another change is under way/);
-  assert.match((await bob.cfha('apply region.yaml --plan')).text, /goals to reach|all goals are reached/);
+  // Halfway through an update, the plan would advise to start the node that is being patched.
+  assert.match(await bob.expectExit(2, 'apply region.yaml --plan'), /PROCEDURE_UNFINISHED/);
   await shell(stage, 'admin', `kill -9 "$(cat ${alice.path}/pid)"`);
   await first;
   await untilPrinted(
