@@ -29,8 +29,8 @@ async function play(stage: Stage): Promise<void> {
   await expectBootstrap(stage, 0);
   await expectBootstrap(stage, 0, '--check');
   expect(String(await postmasters(stage)) === String(before), 'PostgreSQL was restarted by the repair');
-  await restarts(stage);
   await locked(stage);
+  await restarts(stage);
 }
 
 /** A parameter of the agent: not without --restart. */
