@@ -157,7 +157,12 @@ async function moveAndWork(world: World, follow: Follow): Promise<readonly strin
   const failedQueries = readLog(applications, zabbixLog)
     .slice(logged)
     .filter((line) => /\[Z300\d\]|database is down/.test(line));
-  await expectCfha(stage, 0, 'status');
+  // The node that the update has started last needs some seconds for its first measurements.
+  await untilFits(
+    'cfha status exits with 0',
+    () => stage.on('admin', [stage.cfha, 'status', stage.region.path]),
+    ({ code }) => code === 0,
+  );
   return [...problems, ...duringBuild, ...duringWork, ...failedQueries];
 }
 
