@@ -8,7 +8,7 @@ import type { Message } from '../region/messages.ts';
 import type { RegionFile } from '../region/file/region-file.ts';
 import type { SideEffects } from './apply/goal-loop.ts';
 
-/** The options of one run of `cfha bootstrap`, `cfha apply`, `cfha adopt` or `cfha upgrade`. */
+/** The options of one run of `cfha bootstrap`, `cfha apply`, `cfha adopt` or `cfha upgrade-cfha`. */
 export type BootstrapRequest = {
   /** The region file: its name for messages, its text, and the directory to which its paths are relative. */
   readonly file: { readonly name: string; readonly text: string; readonly folder: string };
@@ -35,7 +35,7 @@ export type BootstrapRequest = {
   readonly move?: Extract<MoveStage, 'prepare' | 'cutover' | 'abort'> | undefined;
   /** Returns a note for each check of `cfha verify` that may fail after an adoption. */
   readonly forecastChecks?: (hosts: Connections, resource: string) => Promise<readonly Message[]>;
-  /** What `cfha upgrade` does after the survey of the hosts, in place of bootstrap's preflight and goals. */
+  /** What `cfha upgrade-cfha` does after the survey of the hosts, in place of bootstrap's preflight and goals. */
   readonly upgrade: ((run: BootstrapRunContext, surveyed: readonly Message[]) => Promise<ExitCode>) | undefined;
   /** The name of the lost node that a new machine replaces (--replace). */
   readonly replaced: string | undefined;

@@ -33,10 +33,10 @@ import { watcherDeclaration } from './commands/watcher.ts';
 import { walFamily } from './commands/wal/index.ts';
 import { sitesFamily } from './commands/sites/index.ts';
 import { backupFamily } from './commands/backup/index.ts';
-import { maintenanceDeclaration } from './commands/maintenance.ts';
+import { maintainTablesDeclaration } from './commands/maintain-tables.ts';
 import { scanDeclaration } from './commands/scan.ts';
-import { upgradeDeclaration } from './commands/upgrade.ts';
-import { updateDeclaration } from './commands/update.ts';
+import { upgradeCfhaDeclaration } from './commands/upgrade-cfha.ts';
+import { updateDeclaration, upgradePostgresDeclaration } from './commands/update.ts';
 import { buildCommandTree, type CommandNode } from './command-tree.ts';
 
 export const program: CommandNode = buildCommandTree({
@@ -77,9 +77,10 @@ export const program: CommandNode = buildCommandTree({
     restartDeclaration,
     pauseDeclaration,
     resumeDeclaration,
-    maintenanceDeclaration,
+    maintainTablesDeclaration,
     updateDeclaration,
-    upgradeDeclaration,
+    upgradePostgresDeclaration,
+    upgradeCfhaDeclaration,
     stopDeclaration,
     startDeclaration,
     removeDeclaration,

@@ -3,10 +3,12 @@ import { groupHeadings, targetTexts, type Command, type Description, type Family
 import { relayOptions, timeoutOptions } from './options/shared.ts';
 import { formatPositional, listParameters, type Parameter } from './parameter.ts';
 
-export type CommandNode = Required<Omit<Description, 'positionals' | 'options'>> &
+export type CommandNode = Required<Omit<Description, 'positionals' | 'options' | 'releasedWord'>> &
   Readonly<{
     /** Such as `cfha wal archive`. */
     name: string;
+    /** The name with the words of older releases. */
+    releasedName: string;
     group?: Group;
     positionals: readonly Parameter[];
     options: readonly Parameter[];
@@ -22,6 +24,7 @@ export function buildCommandTree(declared: Command | Family, parents: readonly F
     ...omitted,
     ...declared,
     name: [...parents, declared].map(({ word }) => word).join(' '),
+    releasedName: [...parents, declared].map(({ word, releasedWord = word }) => releasedWord).join(' '),
     positionals: listParameters(declared.positionals),
     options: listParameters([...parents, declared].reduce((all, { options }) => ({ ...all, ...options }), {})),
   };

@@ -50,6 +50,8 @@ export type Description = Readonly<{
   /** The last word of the name: `archive` for `cfha wal archive`. */
   word: string;
   aliases?: readonly string[];
+  /** The word of older releases for the same work. Records keep it, and nodes get it, as their cfha may be older. */
+  releasedWord?: string;
   summary: string;
   /** In the order of the command line. `demandOption` makes one required, and `array` lets the last one repeat. */
   positionals?: ParametersByName;

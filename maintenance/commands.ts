@@ -1,4 +1,4 @@
-// cfha maintenance: vacuums bloated tables and rebuilds bloated indexes. One VACUUM or REINDEX is a task. The command
+// cfha maintain-tables: vacuums bloated tables and rebuilds bloated indexes. One VACUUM or REINDEX is a task. The command
 // prints the planned tasks, runs them once, or runs as a service that repeats the tasks while this node is the primary.
 import type { Preview } from '../lib/command/unattended.ts';
 import { monotonicMs } from '../lib/host/clock.ts';

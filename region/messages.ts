@@ -315,7 +315,7 @@ export const preflightErrors = {
   ],
   BACKUP_VERSION: (r: { place: string; found: string; wanted: number }): MessageText => [
     `the backups in ${r.place} are from PostgreSQL ${r.found}, but the region would run ${String(r.wanted)}`,
-    `Install PostgreSQL ${r.found} on all nodes, and set postgres.version to it. cfha update can upgrade the region afterwards.`,
+    `Install PostgreSQL ${r.found} on all nodes, and set postgres.version to it. cfha upgrade-postgres can upgrade the region afterwards.`,
   ],
   ARCHIVE_UID: (r: HostDetails & { place: string; found: string; wanted: string }): MessageText => [
     `the user postgres, with uid ${r.wanted}, cannot read ${r.place}, whose files belong to uid ${r.found}`,
@@ -865,7 +865,7 @@ export const pairErrors = {
   ],
   WITNESS_IN_REGION: (_: HostDetails): MessageText => [
     'this witness is also a node of a region that runs another build of cfha: this run would replace the resource agent of that region',
-    'Run cfha upgrade for that region with this cfha first.',
+    'Run cfha upgrade-cfha for that region with this cfha first.',
   ],
   PAIR_NOT_REACHED: (r: { goal: string; lacks: string }): MessageText => [
     `${r.goal}: the hosts are still not in the desired state: ${r.lacks}`,

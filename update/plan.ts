@@ -60,6 +60,8 @@ export type Restore = {
 export type ProcedureRequest = RollingOptions & {
   /** Undefined for an update. */
   readonly restore?: Restore | undefined;
+  /** True if the caller wants a major upgrade, and so no rolling update. */
+  readonly isMajor?: boolean | undefined;
   /** The values of --set, which replace those of an earlier run. */
   readonly settings?: ServerSettings | undefined;
   /**
@@ -69,6 +71,11 @@ export type ProcedureRequest = RollingOptions & {
   readonly back?: boolean | undefined;
   readonly accept?: boolean | undefined;
 };
+
+function isKindOf(kind: Procedure['kind'], { restore, isMajor }: ProcedureRequest): boolean {
+  if (restore !== undefined) return kind === 'restore';
+  return isMajor === true ? kind === 'major upgrade' : kind !== 'restore';
+}
 
 /** The command that has started a restore also continues it, although its "10 minutes ago" now means a later time. */
 function hasSameTarget({ target, typedTarget, awaitsAccept }: Procedure, { restore }: ProcedureRequest): boolean {
@@ -95,7 +102,7 @@ export async function planProcedure(
   }
   const { kind, rolledBack, target } = recorded;
   refuseIf(
-    (kind === 'restore') !== (request.restore !== undefined),
+    !isKindOf(kind, request),
     `a ${kind} is unfinished. Run the command that started it again: unchanged to continue, or with --accept or --back to end it`,
   );
   if (request.back === true) return planRollback(region, recorded, request);
@@ -156,7 +163,7 @@ async function readViewOfListedNodes(region: ConnectedRegion): Promise<View> {
 
 async function planNewProcedure(
   region: ConnectedRegion,
-  { restore, pause }: ProcedureRequest,
+  { restore, pause, isMajor }: ProcedureRequest,
   { startMs, recorded }: Attempt,
 ): Promise<Procedure> {
   const view = await readViewOfListedNodes(region);
@@ -189,6 +196,7 @@ async function planNewProcedure(
           typedTarget: [...restore.typedTarget],
         };
   if (procedure.kind === 'rolling update') {
+    refuseIf(isMajor === true, 'the region already runs the version of its file. Raise postgres.version there');
     await expectSwitchoverPossible(region, procedure, { pause });
     return procedure;
   }

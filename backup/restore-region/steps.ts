@@ -54,7 +54,7 @@ async function readRestorePlan(
   const { successor } = procedure;
   const text = await runOn(region, successor, restoreArgv(procedure, '--plan', '--json')).catch((error: unknown) => {
     const isOlder = error instanceof OperationalError && /unknown (argument|option)/i.test(error.message);
-    throw isOlder ? new OperationalError(`${successor} has an earlier cfha. Run cfha upgrade first`) : error;
+    throw isOlder ? new OperationalError(`${successor} has an earlier cfha. Run cfha upgrade-cfha first`) : error;
   });
   const plan = restorePlanSchema.safeParse(parseJson(text.split('\n').at(-1) ?? '')).data;
   if (plan === undefined)

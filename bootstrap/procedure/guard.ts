@@ -38,6 +38,12 @@ function listContinuationOptions({ rolledBack, awaitsAccept, target }: Procedure
   return awaitsAccept ? ['--accept'] : target.map(quoted);
 }
 
+const commandsByKind: Readonly<Record<Procedure['kind'], string>> = {
+  'rolling update': 'cfha update',
+  'major upgrade': 'cfha upgrade-postgres',
+  restore: 'cfha backup restore-region',
+};
+
 function judgeRecord(host: string, text: string, request: GuardedRequest): Message | undefined {
   const procedure = parseProcedure(text);
   if (procedure === undefined)
@@ -45,12 +51,11 @@ function judgeRecord(host: string, text: string, request: GuardedRequest): Messa
   if (allowsBootstrap(procedure, request) && !losesRecord(host, request)) return undefined;
   const { kind, stamp, rolledBack } = procedure;
   const isRollback = rolledBack !== undefined;
-  const command = kind === 'restore' ? 'cfha backup restore-region REGION.yaml' : 'cfha update REGION.yaml';
   return {
     code: 'PROCEDURE_UNFINISHED',
     host,
     what: `the ${isRollback ? 'rollback of the ' : ''}${kind} of ${stamp}`,
-    command: [command, ...listContinuationOptions(procedure)].join(' '),
+    command: [commandsByKind[kind], 'REGION.yaml', ...listContinuationOptions(procedure)].join(' '),
   };
 }
 

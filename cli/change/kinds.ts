@@ -27,7 +27,7 @@ const concurrentOptions = ['force', 'at', 'cancel', 'resume-poolers', 'undo'];
 /** `isPair`: true if the call has a file that describes a pair. */
 export function classifyCall({ node, command, values }: Omit<ParsedCall, 'args'>, isPair = false): ChangeKind {
   const { effect, group, target } = command;
-  const name = node.name.replace('cfha ', '');
+  const name = node.releasedName.replace('cfha ', '');
   const isElsewhere = ['service', 'internal'].includes(group) || ['feed', 'witness'].includes(target);
   if ([effect === 'reads', isElsewhere, unrecorded.includes(name)].includes(true)) return 'unrecorded';
   const isOnSite = target === 'site' || (isPair && target === 'one node');

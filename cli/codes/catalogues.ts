@@ -65,7 +65,7 @@ export const catalogues = {
   },
   health: { program: 'the health endpoint', page: messagesPage, meanings: listProblems(healthReasons) },
   feed: { program: 'cfha feed init', page: messagesPage, meanings: listProblems(feedFindings) },
-  maintenance: { program: 'cfha maintenance', page: messagesPage, meanings: listProblems(maintenanceAdvice) },
+  maintenance: { program: 'cfha maintain-tables', page: messagesPage, meanings: listProblems(maintenanceAdvice) },
 } as const satisfies Record<string, Catalogue>;
 
 export type Owner = keyof typeof catalogues;

@@ -1,4 +1,4 @@
-// The options and exit codes that `cfha backup`, `cfha maintenance`, `cfha scan` and other unattended commands share.
+// The options and exit codes that `cfha backup`, `cfha maintain-tables`, `cfha scan` and other unattended commands share.
 import type { Job, JobInvocation } from '../../lib/jobs/job.ts';
 import type { CommandContext } from '../context.ts';
 import { planOptions } from './shared.ts';
@@ -23,7 +23,7 @@ export const onServingSite = { takes: 'all options', prefers: 'primary' } as con
 
 export const jobExitCodes = { 0: 'done', 1: 'failed or refused', 2: 'invalid option', 130: 'interrupted' } as const;
 
-/** Runs `work` for a command of `cfha backup`, `cfha maintenance` or `cfha scan`, and returns the exit code. */
+/** Runs `work` for a command of `cfha backup`, `cfha maintain-tables` or `cfha scan`, and returns the exit code. */
 export async function runJobCommand(
   { output }: CommandContext,
   call: JobInvocation,

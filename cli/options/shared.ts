@@ -12,7 +12,7 @@ export const jsonOption = declareSwitch('Print one JSON object');
 export const jsonLinesOption = declareSwitch('Print JSON lines');
 
 /**
- * The options that `cfha bootstrap`, `cfha adopt` and `cfha upgrade` share, because these commands perform the steps of
+ * The options that `cfha bootstrap`, `cfha adopt` and `cfha upgrade-cfha` share, because these commands perform the steps of
  * a plan.
  */
 export const planOptions = {
@@ -102,7 +102,7 @@ export const nodeStopOptions = {
   },
 } as const;
 
-/** The options of `cfha update` and `cfha backup restore-region`. */
+/** The options of `cfha upgrade-postgres` and `cfha backup restore-region`. */
 export const procedureOptions = {
   back: {
     type: 'boolean',

@@ -131,7 +131,7 @@ export function findAutomaticRepairObstacle(facts: ContinuityFacts, isEnabled: b
 }
 
 /**
- * Returns the server from which `cfha update` has made the region's data; otherwise the region itself. A dump carries a
+ * Returns the server from which `cfha upgrade-postgres` has made the region's data; otherwise the region itself. A dump carries a
  * foreign note.
  */
 function findPredecessor(region: ContinuityFacts['region']): SystemAndTimeline {

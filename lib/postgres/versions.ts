@@ -14,7 +14,8 @@ export const supportedVersionsText = `${supportedVersions.from} to ${supportedVe
  */
 export const isUnknownVersion = (major: number | undefined): major is number => (major ?? 0) > supportedVersions.to;
 
-export const unknownVersionRemedy = 'install a release of cfha that supports this version, and run its cfha upgrade';
+export const unknownVersionRemedy =
+  'install a release of cfha that supports this version, and run its cfha upgrade-cfha';
 
 export const describeUnknownVersion = (major: number): string =>
   `PostgreSQL ${major} is newer than this cfha, which knows ${supportedVersionsText}`;

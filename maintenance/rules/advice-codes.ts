@@ -1,4 +1,4 @@
-// The codes of `cfha maintenance`, each with its meaning and its remedy. advice.ts adds the names and the exact
+// The codes of `cfha maintain-tables`, each with its meaning and its remedy. advice.ts adds the names and the exact
 // command.
 export const maintenanceAdvice = {
   DATABASE_UNREAD: {

@@ -1,4 +1,4 @@
-// What `cfha feed` and `cfha update` leave in a database for each other. These texts are a stored format.
+// What `cfha feed` and `cfha upgrade-postgres` leave in a database for each other. These texts are a stored format.
 
 /** The start of the comment on a feed's subscription. A `FeedRecord` follows, as JSON. */
 export const feedRecordPrefix = 'cfha feed: ';

@@ -91,7 +91,7 @@ export const statusWarnings = {
   },
   VERSION_UNKNOWN: {
     text: 'PostgreSQL is newer than this cfha, so commands refuse changes, and a guard of the WAL archive is off',
-    remedy: 'Install a release of cfha that supports this version, and run its `cfha upgrade`.',
+    remedy: 'Install a release of cfha that supports this version, and run its `cfha upgrade-cfha`.',
     diagnosis: 'settings',
     isNodeLocal: true,
   },

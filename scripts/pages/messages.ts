@@ -103,7 +103,7 @@ const sections: Readonly<Record<Owner, Section>> = {
     'An error prevents creating the [feed](sites/feed.md); a warning does not.',
   ),
   maintenance: createSection(
-    'Advice of cfha maintenance',
+    'Advice of cfha maintain-tables',
     '[Maintenance](operate/maintenance.md) prints the exact command, and leaves it to you.',
   ),
 };

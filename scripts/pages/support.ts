@@ -44,7 +44,7 @@ this option.
 
 cfha knows PostgreSQL 13 to 19. A later version may have changed any file or view that cfha reads, so [upgrade cfha](../operate/upgrade.md) first.
 
-- Bootstrap and \`cfha update\` install no later version.
+- Bootstrap and \`cfha upgrade-postgres\` install no later version.
 - If the data have a later version, commands refuse with \`VERSION_UNKNOWN\` before their first change. That includes a manual failover, a
   restore and the pruning of the archive. Only a pair's pause and the undoing of a drill still work.
 - The agent and the services continue: automatic failover, archiving, scheduled backups, maintenance and the repair of feeds.

@@ -1,4 +1,4 @@
-// Reads the settings of `cfha backup` and `cfha maintenance`. Bootstrap writes them into jobs.json. A site of a pair
+// Reads the settings of `cfha backup` and `cfha maintain-tables`. Bootstrap writes them into jobs.json. A site of a pair
 // that lacks that file, or its key `backup`, gets them from global.yaml.
 import { formatFileProblems } from '../../lib/config-file/yaml-file.ts';
 import { exists } from '../../lib/host/files/disk.ts';

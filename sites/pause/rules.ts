@@ -34,7 +34,7 @@ export function planPairPause(answers: readonly PauseAnswer[], { until, why }: P
   if (outdated.length > 0)
     return {
       refused: `the cfha that runs on ${joinHosts(outdated)} is outdated, and may take over despite a pause`,
-      todo: 'cfha upgrade with the sites file; or install this cfha there, and run cfha sites install',
+      todo: 'cfha upgrade-cfha with the sites file; or install this cfha there, and run cfha sites install',
     };
   const unanswered = listUnanswered(answers);
   if (unanswered.length > 0)

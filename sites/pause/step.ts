@@ -26,7 +26,7 @@ export async function pauseStepCommand(terminal: CommandTerminal): Promise<numbe
   const work = async (site: Site): Promise<number> => {
     const input = await readShortInput({ maxLength: 8192, timeoutMs: 20_000 });
     const { data: request } = pauseRequestSchema.safeParse(parseJson(input));
-    if (request === undefined) throw new OperationalError('the request is not understood: run cfha upgrade');
+    if (request === undefined) throw new OperationalError('the request is not understood: run cfha upgrade-cfha');
     if (request.do === 'resume') endPause(site);
     const busyWith = request.do === 'pause' ? await beginPause(site, request) : undefined;
     terminal.out(`${JSON.stringify({ ...(await lookAtPause(site)), busyWith })}\n`);

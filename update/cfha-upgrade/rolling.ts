@@ -1,4 +1,4 @@
-// cfha upgrade for a region: the standbys, and then the primary.
+// cfha upgrade-cfha for a region: the standbys, and then the primary.
 import { reviewFile } from '../../bootstrap/applied/review.ts';
 import type { SideEffects } from '../../bootstrap/apply/goal-loop.ts';
 import type { ExitCode } from '../../bootstrap/exit-code.ts';

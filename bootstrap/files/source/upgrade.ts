@@ -1,5 +1,5 @@
 // Upgrades a data directory of an earlier major version with pg_upgrade, for `postgres.source.upgrade` and for
-// `cfha update`. The functions run on the node, in a workspace (upgrade/workspace.ts).
+// `cfha upgrade-postgres`. The functions run on the node, in a workspace (upgrade/workspace.ts).
 import { basename } from 'node:path';
 import { extendFile, readText } from '../../../lib/host/files/disk.ts';
 import { isPresent, leadsToDirectory, listMatching, createMark, removeTree } from '../../../lib/host/files/tree.ts';
@@ -78,7 +78,7 @@ function compare(source: Inventory, result: Inventory): readonly Remark[] {
   try {
     return requireNoLoss(omitServerSettings(source), omitServerSettings(result), 'The upgraded data are not used:');
   } catch (error) {
-    // `cfha update` shows only the last lines of a failure.
+    // `cfha upgrade-postgres` shows only the last lines of a failure.
     throw error instanceof OperationalError ? new OperationalError(error.message.replaceAll('\n', ' ')) : error;
   }
 }

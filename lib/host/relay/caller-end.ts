@@ -66,7 +66,8 @@ function send(node: Conversation, message: CallerMessage): void {
 }
 
 function describeEarlyEnd(code: number | undefined, errors: string): string {
-  if (code === 2) return 'its cfha is too old for commands from another host. Run cfha upgrade, or log in to the node';
+  if (code === 2)
+    return 'its cfha is too old for commands from another host. Run cfha upgrade-cfha, or log in to the node';
   return describeSshErrors(errors);
 }
 

@@ -1,4 +1,4 @@
-// The goals of `cfha upgrade` on one host of a pair. None changes global.yaml, or touches PostgreSQL.
+// The goals of `cfha upgrade-cfha` on one host of a pair. None changes global.yaml, or touches PostgreSQL.
 import { executablePath } from '../../../region/inventory/paths.ts';
 import type { Command, Goal } from '../../../bootstrap/plan/goal.ts';
 import { buildExecutableInstalledGoal, isFileUpToDate, writeFileCommand } from '../../../bootstrap/plan/goals/nodes.ts';

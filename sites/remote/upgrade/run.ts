@@ -1,4 +1,4 @@
-// cfha upgrade for a pair: the standby, the primary, and then each witness.
+// cfha upgrade-cfha for a pair: the standby, the primary, and then each witness.
 import type { ExitCode } from '../../../bootstrap/exit-code.ts';
 import { checkInstalledExecutables, tryNewExecutable } from '../../../bootstrap/look/installed-executable.ts';
 import type { Message } from '../../../region/messages.ts';

@@ -45,7 +45,7 @@ async function updateNodes(stage: Stage): Promise<void> {
 // earlier release of the next major version refuses.
 async function upgradeMajor(old: Stage): Promise<void> {
   const stage = withRegionFile(old, 'new.yaml', old.region.text.replace('version: 15', 'version: 17'));
-  const update = ['update', stage.region.path];
+  const update = ['upgrade-postgres', stage.region.path];
   const sql = async (text: string) => sqlOn(stage, await untilPrimary(stage), text);
   const expectRefusal = async (says: RegExp): Promise<void> => {
     const { code, stderr } = await stage.on('admin', [stage.cfha, ...update, '--dry-run']);
@@ -78,6 +78,7 @@ async function upgradeMajor(old: Stage): Promise<void> {
   await stage.must('admin', [stage.cfha, ...update, '--accept', '--yes']);
   await shell(stage, await untilPrimary(stage), 'cfha backup take; cfha backup prove; cfha switchover --yes');
   await expectState('17|1');
+  await expectRefusal(/already runs the version/);
 }
 
 /** The programs of conda-forge have another default for the socket. */

@@ -69,6 +69,8 @@ it.each([
   ['check --file r.yaml lag -w 5', 'check lag -w 5 --resource=pg'],
   ['backup restore-table r.yaml s.t --as u', 'backup restore-table s.t --as u'],
   ['backup restore-table r.yaml s."a/b"', 'backup restore-table s."a/b"'],
+  ['maintain-tables r.yaml --plan', 'maintenance --plan'],
+  ['maintenance r.yaml --plan', 'maintenance --plan'],
   ['backup take r.yaml --full', 'backup take --full'],
   ['backup restore r.yaml --to latest --plan', 'backup restore --plan --to=latest'],
 ])('for cfha %s, the node runs cfha %s', async (line, expected) => {

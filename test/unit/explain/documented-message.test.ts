@@ -49,7 +49,7 @@ See also:    FORMER_PRIMARY_LOCKED (cfha status), LOCK (cfha verify)
     ['PRIMARY', ['cfha verify', 'the health endpoint']],
     ['SLOT_LOST', ['cfha status', 'cfha feed init']],
     ['CLOCKS', ['cfha verify', 'cfha sites verify']],
-    ['PREPARED_OLD', ['cfha maintenance']],
+    ['PREPARED_OLD', ['cfha maintain-tables']],
   ])('prints every meaning of %s', (code, programs) => {
     expect(explain(code).out.match(/(?<=, a message of ).*/g)).toEqual(programs);
   });

@@ -122,6 +122,11 @@ const runs: readonly (readonly [string, Kind, ProcedureRequest, RecordedSteps, b
   ['--back before the last check', 'major', { back: true }, earlyRollback, major.slice(0, 2)],
 ];
 
+it.each(['rolling', 'restore'] as const)('cfha upgrade-postgres leaves an unfinished %s alone', async (kind) => {
+  const planned = planProcedure(afterSteps(kind, []), { isMajor: true, back: true });
+  await expect(planned).rejects.toThrow('is unfinished. Run the command that started it again');
+});
+
 describe.each(runs)('%s', (...[, kind, options, steps, before]) => {
   const request = { ...requests[kind], ...options };
   const killedAfter = (count: number) =>
@@ -221,7 +226,9 @@ describe('bootstrap', () => {
     expect(await judge(afterSteps('restore', []))).toMatchObject({
       command: 'cfha backup restore-region REGION.yaml --to=latest',
     });
-    expect(await judge(afterSteps('major', major, []))).toMatchObject({ command: 'cfha update REGION.yaml --back' });
+    expect(await judge(afterSteps('major', major, []))).toMatchObject({
+      command: 'cfha upgrade-postgres REGION.yaml --back',
+    });
   });
 
   it('may replace a node only once the region runs again', async () => {
@@ -235,7 +242,7 @@ describe('bootstrap', () => {
     const { hosts } = afterSteps('major', major);
     const remove = (node: string) =>
       findUnfinishedProcedure(hosts, { replaced: undefined, removed: [node] }, ['db1', 'db2']);
-    expect(await remove('DB1=192.0.2.11')).toMatchObject({ command: 'cfha update REGION.yaml --accept' });
+    expect(await remove('DB1=192.0.2.11')).toMatchObject({ command: 'cfha upgrade-postgres REGION.yaml --accept' });
     expect(await remove('db2')).toBeUndefined();
   });
 

@@ -73,7 +73,7 @@ export const nodeChecks: readonly RegionCheck[] = [
         listValuesByNode(nodes, ({ agent, versions }) => `${agent.slice(0, 16)} ${versions['cfha'] ?? ''}`.trim()),
       ),
     remedy:
-      'run cfha upgrade REGION with the cfha that all nodes should have; versions should differ only during an upgrade',
+      'run cfha upgrade-cfha REGION with the cfha that all nodes should have; versions should differ only during an upgrade',
   },
   ...(['pacemaker', 'corosync', 'postgres'] as const).map((what): RegionCheck => ({
     code: `${what.toUpperCase()}_ALIKE`,

@@ -18,8 +18,15 @@ it('only these commands of an administrator change something without the record'
       effect !== 'reads' && !/service|internal|feed|witness/.test(group + target),
   );
   expect(own.filter((call) => classifyCall(call) === 'unrecorded').map(({ node }) => node.name)).toEqual(
-    ['certificates', 'maintenance', 'backup take', 'backup prove', 'wal prune'].map((name) => `cfha ${name}`),
+    ['certificates', 'maintain-tables', 'backup take', 'backup prove', 'wal prune'].map((name) => `cfha ${name}`),
   );
+});
+
+it.each([
+  ['upgrade-cfha', 'cfha upgrade'],
+  ['upgrade-postgres', 'cfha update'],
+])('the record keeps %s as %s, which older releases look for', (name, recorded) => {
+  expect(select(name).map(({ node }) => node.releasedName)).toEqual([recorded]);
 });
 
 it.each(['failover', 'confirm-off', 'rejoin', 'unlock', 'cleanup', 'resume', 'sites failover'])(

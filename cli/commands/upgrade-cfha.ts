@@ -1,21 +1,22 @@
-// cfha upgrade
+// cfha upgrade-cfha
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { declareCommand } from '../declaration.ts';
 import { planOptions, regionFilePositional, undoOptions } from '../options/shared.ts';
 
-export const upgradeDeclaration = declareCommand({
-  word: 'upgrade',
-  summary:
-    'Install this version of cfha on the nodes, the primary last, while PostgreSQL keeps running; for other software, see cfha update',
+export const upgradeCfhaDeclaration = declareCommand({
+  word: 'upgrade-cfha',
+  aliases: ['upgrade'],
+  releasedWord: 'upgrade',
+  summary: 'Install this version of cfha on the nodes, the primary last, while PostgreSQL keeps running',
   group: 'upkeep',
   target: 'region',
   effect: 'changes hosts',
   positionals: { file: regionFilePositional },
   options: { ...planOptions, ...undoOptions },
   examples: [
-    ['cfha upgrade region.yaml --plan', 'test this version on the nodes, and see the steps'],
-    ['cfha upgrade region.yaml', 'upgrade the nodes; after an interruption, run the command again'],
-    ['cfha upgrade region.yaml --accept DOWNGRADE', 'return to this version from a newer one'],
+    ['cfha upgrade-cfha region.yaml --plan', 'test this version on the nodes, and see the steps'],
+    ['cfha upgrade-cfha region.yaml', 'upgrade the nodes; after an interruption, run the command again'],
+    ['cfha upgrade-cfha region.yaml --accept DOWNGRADE', 'return to this version from a newer one'],
   ],
   exitCodes: {
     0: 'done, or nothing to do',
@@ -28,7 +29,7 @@ export const upgradeDeclaration = declareCommand({
     run: async ({ file, plan, json, verbose, accept }, { keys }, { terminal }) => {
       if (keys === undefined)
         throw new OperationalError(
-          `${file} is a global.yaml, and cfha upgrade needs a sites file: see docs/operate/upgrade.md#a-pair-of-sites`,
+          `${file} is a global.yaml, and cfha upgrade-cfha needs a sites file: see docs/operate/upgrade.md#a-pair-of-sites`,
         );
       const { bootstrapCommand } = await import('../../bootstrap/command.ts');
       const { bootstrapPair } = await import('../../sites/bootstrap/run.ts');

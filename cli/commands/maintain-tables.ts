@@ -1,12 +1,13 @@
-// cfha maintenance
+// cfha maintain-tables
 import { declareCommand } from '../declaration.ts';
 import { jobChangeOptions, jobExitCodes, onServingSite, runJobCommand } from '../options/job.ts';
 import { declareSwitch } from '../options/values.ts';
 
-export const maintenanceDeclaration = declareCommand({
-  word: 'maintenance',
-  summary:
-    'Rebuild bloated indexes and vacuum tables while clients keep working. For Pacemaker’s maintenance mode, see cfha pause',
+export const maintainTablesDeclaration = declareCommand({
+  word: 'maintain-tables',
+  aliases: ['maintenance'],
+  releasedWord: 'maintenance',
+  summary: 'Rebuild bloated indexes and vacuum tables while clients keep working',
   group: 'upkeep',
   target: 'one node',
   forPair: onServingSite,
@@ -16,7 +17,7 @@ export const maintenanceDeclaration = declareCommand({
     ...jobChangeOptions,
   },
   check: ({ watch, plan }) => !(watch && plan) || '--watch and --plan exclude each other',
-  examples: [['cfha maintenance --plan', 'on the node of the primary, as root']],
+  examples: [['cfha maintain-tables --plan', 'on the node of the primary, as root']],
   exitCodes: { ...jobExitCodes, 3: 'work remains; with --plan: there is a manual task' },
   needsRegion: ({ watch }) => !watch,
   run: async ({ watch, ...options }, context) => {
