@@ -1,4 +1,4 @@
-// Plays the reports of what broke other tools, each on what it needs, and prints what happens.
+// Plays the reports of what broke other tools that need no region, and prints what happens.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,21 +7,11 @@ import { playHere, type Case as Test } from '../../harness/suite/case.ts';
 import { none, sum, type Counts } from '../../harness/suite/counts.ts';
 import type { Level } from '../../harness/suite/entry.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
-import { onTestbed } from '../../harness/suite/on-testbed.ts';
 import type { Options } from '../../harness/suite/options.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { readCases } from './all-cases.ts';
 import { levels, type Case, type Setup } from './case.ts';
-import {
-  closeServers,
-  functionTest,
-  labelOf,
-  openServers,
-  regionTest,
-  results,
-  serversTest,
-  type Servers,
-} from './play.ts';
+import { closeServers, functionTest, labelOf, openServers, results, serversTest, type Servers } from './play.ts';
 import { countsOf, tableText, type Result } from './result.ts';
 
 const playServers = onServers({ prefix: join(tmpdir(), 'cfr-'), jobs: 2, open: openServers, close: closeServers });
@@ -56,15 +46,13 @@ async function play(chosen: readonly Entry[], options: Options): Promise<Counts 
     writeFileSync(file, JSON.stringify(results));
     return undefined;
   }
-  return sum([
-    await playHere(select('function').map(functionTest), options),
-    await playEnclosed(servers, options),
-    await onTestbed({ from: 'bootstrapped' })(select('testbed').map(regionTest), options),
-  ]);
+  return sum([await playHere(select('function').map(functionTest), options), await playEnclosed(servers, options)]);
 }
 
 await runSuite({
-  cases: (await readCases()).map((report) => ({ name: labelOf(report), level: levels[report.setup], report })),
+  cases: (await readCases())
+    .filter(({ setup }) => setup !== 'testbed')
+    .map((report) => ({ name: labelOf(report), level: levels[report.setup], report })),
   play,
   summary: () => tableText(results),
 });

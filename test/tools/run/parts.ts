@@ -177,7 +177,8 @@ export const parts: readonly Part[] = [
   }),
   suite('newest', 'Debian unstable with the newest PostgreSQL, uutils and sudo-rs', { testbed: 'own' }),
   suite('docs', 'the commands of getting started and of the recovery pages, as printed', { testbed: 'own' }),
-  suite('reports', 'what broke other tools: each report is played against cfha', {
+  suite('reports', 'what broke other tools: each report is played against cfha', { timed: true }),
+  suite('reports-regions', 'the same for the reports that need a region', {
     testbed: 'test',
     timed: true,
   }),
