@@ -12,9 +12,13 @@ export type NodesLock = { readonly release: () => Promise<void> };
 
 type LockMessage = Extract<Message, { code: 'HOST_LOCKED' | 'HOST_LOST' }>;
 
+type Locked = Extract<Message, { code: 'HOST_LOCKED' }>;
+
+const readCause = (refused: string): string => findLastLine(refused) ?? 'unknown';
+const toLocked = (host: string, refused: string): Locked => ({ code: 'HOST_LOCKED', host, holder: readCause(refused) });
+
 function toMessage({ node: host, code, refused }: NodeRefusal): LockMessage {
-  const text = findLastLine(refused) ?? 'unknown';
-  return code === lockedCode ? { code: 'HOST_LOCKED', host, holder: text } : { code: 'HOST_LOST', host, because: text };
+  return code === lockedCode ? toLocked(host, refused) : { code: 'HOST_LOST', host, because: readCause(refused) };
 }
 
 export function describeLockFailure(message: LockMessage): string {
@@ -41,14 +45,16 @@ export async function lockNodes(hosts: HoldingHosts, names: readonly string[]): 
  * Looks for another change, without a lock and without waiting for that change's programs. A silent node counts as
  * free.
  */
-export async function findLockedNode(hosts: HoldingHosts, names: readonly string[]): Promise<LockMessage | undefined> {
+export async function findLockedNode(hosts: HoldingHosts, names: readonly string[]): Promise<Locked | undefined> {
   if (getCurrentChange()?.getLockOwner() !== undefined) return undefined;
-  const test = async (node: string): Promise<readonly LockMessage[]> => {
+  const test = async (node: string): Promise<readonly Locked[]> => {
     const result = await hosts.hold(node, testLockArgv);
-    return 'refused' in result && result.code === lockedCode ? [toMessage({ ...result, node })] : [];
+    return 'refused' in result && result.code === lockedCode ? [toLocked(node, result.refused)] : [];
   };
   return (await Promise.all(names.map(test))).flat()[0];
 }
+
+export const formatLockWarning = ({ holder }: Locked): string => `warning: another change is under way: ${holder}`;
 
 /** `--plan` changes nothing, so it takes no lock, and another change is only a reason for a warning. */
 export async function warnInPlaceOfLock(
@@ -57,6 +63,6 @@ export async function warnInPlaceOfLock(
   { err }: Pick<Output, 'err'>,
 ): Promise<NodesLock> {
   const busy = await findLockedNode(hosts, names);
-  if (busy?.code === 'HOST_LOCKED') err(`cfha: warning: another change is under way: ${busy.holder}\n`);
+  if (busy !== undefined) err(`cfha: ${formatLockWarning(busy)}\n`);
   return { release: () => Promise.resolve() };
 }

@@ -1,7 +1,7 @@
 // Reads each node's distribution and installed programs (its survey), and installs missing packages. Both steps precede
 // the preflight (bootstrap's checks before any other change), which needs programs from these packages.
 import type { Connections } from '../../lib/host/connections.ts';
-import { findLockedNode } from '../nodes-lock.ts';
+import { findLockedNode, formatLockWarning } from '../nodes-lock.ts';
 import { selectUsableHosts } from '../preflight/usable-hosts.ts';
 import { surveyNodes } from '../look/preflight-scripts.ts';
 import type { BootstrapRequest } from '../request.ts';
@@ -47,8 +47,8 @@ export async function surveyAndInstall(
   const busy = request.mode === 'check' ? undefined : await findLockedNode(hosts, hosts.names);
   if (busy === undefined) return surveyFreeNodes(given, forbids);
   // The survey of a run would stall the other change. That of a plan takes no lock.
-  if (request.mode !== 'plan' || busy.code !== 'HOST_LOCKED') return refuse(request, busy);
-  request.printer.hint(`warning: another change is under way: ${busy.holder}`);
+  if (request.mode !== 'plan') return refuse(request, busy);
+  request.printer.hint(formatLockWarning(busy));
   return surveyFreeNodes(given, forbids);
 }
 
