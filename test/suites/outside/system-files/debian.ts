@@ -12,10 +12,10 @@ import { withInstalledCfha } from '../../../harness/bootstrap/look.ts';
 /** Runs a script with `set -eu`, and returns its output and its errors. Throws if the script fails. */
 type RunScript = (script: string) => Promise<string>;
 
-// No systemd runs there, so systemctl only records its calls.
+// No systemd runs there, so systemctl only records its calls. systemd-analyze of Debian 11 needs control groups.
 const enterScript = String.raw`printf '#!/bin/sh\necho "$*" >>/systemctl.log\n' >/bin/systemctl
 mkdir -p /run/systemd; mount -t sysfs -o ro sysfs /sys; cat >/script
-exec sh -eu /script 2>&1`;
+exec unshare --cgroup sh -ec 'mount -t cgroup2 -o ro none /sys/fs/cgroup; exec sh -eu /script' 2>&1`;
 
 /** Returns a line of a script that makes a node call, and prints its answer. */
 export function formatAnsweringLine<Request, Answer>(
