@@ -139,6 +139,7 @@ export const nodeCalls: CallLoaders = new Map<string, () => Promise<AnyNodeCall>
   ['await-streaming', async () => (await import('../../bootstrap/files/cluster/sbd-restart.ts')).awaitStreamingCall],
   ['read-cluster-file', async () => (await import('../../bootstrap/files/cluster/cluster-files.ts')).readClusterFileCall],
   ['write-cluster-file', async () => (await import('../../bootstrap/files/cluster/cluster-files.ts')).writeClusterFileCall],
+  ['write-first-cib', async () => (await import('../../bootstrap/files/cluster/first-cib.ts')).writeFirstCibCall],
   ['remove-cib', async () => (await import('../../bootstrap/files/cluster/cluster-files.ts')).removeCibCall],
   ['prepend-password', async () => (await import('../../bootstrap/files/cluster/adoption.ts')).prependPasswordCall],
   ['check-release', async () => (await import('../../bootstrap/files/cluster/adoption.ts')).checkReleaseCall],

@@ -1,6 +1,7 @@
 // Goals for the cluster: Corosync and Pacemaker are configured, enabled and running on all nodes.
 import { reloadLinkTimeoutsArgv } from '../../../lib/pacemaker/corosync/links.ts';
 import { isSameAddress } from '../../../lib/host/network/address.ts';
+import { buildGoalCall } from '../../../lib/host/node-calls/call.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { isSameNode, findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import * as pcs from '../../../lib/pacemaker/pcs.ts';
@@ -18,6 +19,8 @@ import {
   type Facts,
   type HostFacts,
 } from '../../look/facts.ts';
+import { writeFirstCibCall } from '../../files/cluster/first-cib.ts';
+import { listStartProperties } from '../cib/desired-configuration.ts';
 import type { Command, Goal } from '../goal.ts';
 import { requireOnEachNode, listProblemsOnNodes, listNodeNames } from './nodes.ts';
 
@@ -113,8 +116,17 @@ export function buildClusterCreatedGoal(context: RegionContext): Goal {
         summary: 'create the cluster',
         run: pcs.clusterSetupArgv(spec.region, spec.nodes, listTotemChanges(context, {})),
       },
+      ...listFirstCibCommands(context),
     ],
   };
+}
+
+/** Without these commands, the first start of two nodes waits 20 s for a controller that cannot exist. */
+function listFirstCibCommands(context: RegionContext): readonly Command[] {
+  const properties = listStartProperties(context.spec);
+  const call = buildGoalCall(writeFirstCibCall, { properties }, 'hacluster');
+  const nodes = Object.keys(properties).length === 0 ? [] : listNodeNames(context);
+  return nodes.map((on) => ({ on, summary: 'shorten the first start of the cluster', ...call }));
 }
 
 /** Returns the options of Corosync that differ from the region file. An empty value removes an option. */

@@ -251,6 +251,8 @@ export class PretendHosts implements SideEffects {
     'check-unchanged': ({ host: { access }, sent }) =>
       access === undefined || sent.includes(hashText(access)) ? undefined : 'changed',
     'test-configuration': () => undefined,
+    'write-first-cib': ({ host }) =>
+      host.corosync === undefined ? 'pcs cluster setup would remove the CIB' : undefined,
     ...nodeFileEffects,
     systemctl: ({ host, args: [verb = '', ...words] }) => {
       const units = words.filter((word) => !word.startsWith('-'));

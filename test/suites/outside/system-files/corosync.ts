@@ -1,6 +1,7 @@
-// The reader and the edit of corosync.conf, against a running Corosync.
+// The reader and the edit of corosync.conf, and the first CIB, against a running Corosync.
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
+import { writeFirstCibCall } from '../../../../bootstrap/files/cluster/first-cib.ts';
 import { linkOptionsCall } from '../../../../bootstrap/files/cluster/link-options.ts';
 import { quoted } from '../../../../lib/host/processes/shell.ts';
 import { parseCorosyncConf } from '../../../../lib/pacemaker/corosync/conf.ts';
@@ -26,7 +27,17 @@ function readKeys(cmap: string, keys: readonly string[]): readonly (string | und
 
 const pongCount = 'totem.interface.0.knet_pong_count';
 
+const writeFirstCib = (deadtime: string): string =>
+  formatCallLine(writeFirstCibCall, { properties: { 'dc-deadtime': deadtime } }, 'hacluster');
+
 export const corosyncCases = [
+  ...onEachDebian('system files: Pacemaker starts with the first CIB, which replaces no other', 'full', async (run) => {
+    const [text = ''] = fc.sample(spellings, { seed: 1, numRuns: 1 });
+    const output = await run(`${writeFirstCib('3s')}; ${writeFirstCib('9s')}; ${start(text)}
+/usr/lib/pacemaker/pacemaker-based >/log 2>&1 &
+until cibadmin --query --local 2>/dev/null; do kill -0 $! || { cat /log; exit 1; }; sleep 0.1; done`);
+    assert.match(output, /name="dc-deadtime" value="3s"/);
+  }),
   ...onEachDebian('system files: cfha reads each spelling of corosync.conf as Corosync does', 'full', async (run) => {
     for (const text of fc.sample(spellings, { seed: 1, numRuns: 3 })) {
       const { name, token, twoNode, nodes, links } = parseCorosyncConf(text);

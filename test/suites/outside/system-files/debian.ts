@@ -21,13 +21,14 @@ exec unshare --cgroup sh -ec 'mount -t cgroup2 -o ro none /sys/fs/cgroup; exec s
 export function formatAnsweringLine<Request, Answer>(
   call: NodeCall<Request, Answer>,
   request: NoInfer<Request>,
+  user?: string,
 ): string {
-  const { argv, input } = buildCallCommand(call, request);
+  const { argv, input } = buildCallCommand(call, request, user);
   return `printf %s ${quoted(input)} | ${formatCommandLine(withInstalledCfha(argv))}`;
 }
 
-export const formatCallLine: typeof formatAnsweringLine = (call, request) =>
-  `${formatAnsweringLine(call, request)} >/dev/null`;
+export const formatCallLine: typeof formatAnsweringLine = (call, request, user) =>
+  `${formatAnsweringLine(call, request, user)} >/dev/null`;
 
 export function onEachDebian(name: string, level: Level, play: (run: RunScript) => Promise<void>): Case<unknown>[] {
   return forEachSuite(name, level, (suite) =>
