@@ -165,7 +165,8 @@ async function streams(stage: Stage, seconds: number): Promise<boolean> {
   return waitUntil('both nodes have the same rows', same, seconds).catch(() => false);
 }
 
-/** Waits until a region of which one node is gone is a whole one again. */
+/** Waits until a fenced node has power again, and has booted. */
 export async function untilPoweredOn(stage: Stage, node: string): Promise<void> {
   await waitUntil(`${node} has power again`, () => Promise.resolve(stage.testbed.isOn(node)), 90);
+  await waitUntilUp(stage.testbed.layout, node);
 }
