@@ -6,6 +6,7 @@ import { untilHealthy, type Stage } from '../region/stage.ts';
 import { whileWriting } from '../region/writing.ts';
 import type { Report } from '../testbed/client/gaps.ts';
 import { passSignal } from '../testbed/processes.ts';
+import { waitUntilUp } from '../testbed/node.ts';
 import { expect, waitUntil } from '../waiting.ts';
 import { copyDatabase, shell, tmpdir } from './by-hand.ts';
 
