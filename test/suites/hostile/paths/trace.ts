@@ -110,10 +110,14 @@ function isOpenTo(directory: string, user: Owner): boolean {
 
 /**
  * A clone verifies one data directory and removes another, and treats their thousand files alike. Returns the paths
- * with only one directory, one file and the agent's own files of each such tree.
+ * with only one directory, one file and the agent's own files of each such tree. A rejoin also measures the files of all
+ * tables alike, so only that of one table stays.
  */
 export function thinWalkedTrees(paths: readonly string[]): readonly string[] {
   const trees = paths.flatMap((path) => /^(.*\.cfp[^/]*\/)base\/1$/.exec(path)?.[1] ?? []);
   const isExample = (path: string): boolean => /\/(global|pg_control|standby\.signal|[^/]*\.cfpgsql-new)$/.test(path);
-  return paths.filter((path) => isExample(path) || !trees.some((tree) => path.startsWith(tree)));
+  const isOtherTable = (path: string): boolean => /\/base\/\d+\/[^/]+$/.test(path) && !path.endsWith('/base/1/1259');
+  return paths.filter(
+    (path) => isExample(path) || !(isOtherTable(path) || trees.some((tree) => path.startsWith(tree))),
+  );
 }
