@@ -10,7 +10,7 @@ import { untilHealthy, withRegionFile, type Stage } from '../../harness/region/s
 import { verify } from '../../harness/region/verify.ts';
 import { data } from '../../harness/region/words.ts';
 import type { Step } from '../../harness/suite/chain.ts';
-import { expect } from '../../harness/waiting.ts';
+import { becomesTrue, expect } from '../../harness/waiting.ts';
 import { limitTime } from '../../harness/suite/time-limits.ts';
 
 export const file = 'adopted.yaml';
@@ -189,6 +189,9 @@ const verified: Step<Stage> = {
         node,
         `sed -i '/^host.*\\(cloudforms\\|replicator\\).* md5$/d; s/ md5$/ scram-sha-256/' ${data}/pg_hba.conf; ${psql} 'select pg_reload_conf()'`,
       );
+    // Each node measures its rules every 20 s, and until then the status compares an old file with a new one.
+    const verifyArgv = [stage.cfha, 'verify', join(stage.region.folder, file), '--static'];
+    await becomesTrue(async () => (await stage.on('admin', verifyArgv)).code === 0, { seconds: 60, everyMs: 3000 });
     await run(stage, 0, ['verify', '--static']);
   },
 };
