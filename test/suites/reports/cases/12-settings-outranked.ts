@@ -80,17 +80,14 @@ const pausedWith: ServersCase = {
       'n2',
       "select pg_reload_conf(), pg_terminate_backend(pid) from pg_stat_activity where backend_type = 'walreceiver'",
     );
-    await waitUntil(
-      'n2 is a candidate again',
-      async () => {
-        await pair.must(8, monitor('n1'));
-        await pair.must(0, monitor('n2'));
-        return (
-          pair.printed('n2').includes('SETTING_OUTRANKS') && pair.attribute('n2', 'data-status') === 'STREAMING|ASYNC'
-        );
-      },
-      30,
-    );
+    // Rounds are counted, not seconds: while n2 cannot stream, the wait after each monitor grows with the load.
+    for (let round = 1; !pair.printed('n2').includes('SETTING_OUTRANKS'); round++) {
+      expect(round <= 4, 'no monitor of n2 names the setting');
+      await pair.must(8, monitor('n1'));
+      await pair.must(0, monitor('n2'));
+    }
+    await isCandidate(pair);
+    await pair.must(0, monitor('n2'));
     expect(pair.attribute('n2', 'obstacle') === undefined, 'the record of the obstacle is left over');
     return 'A monitor names the setting, its file and its line, and restarts the standby with the agent’s own.';
   },
