@@ -1,10 +1,7 @@
 // Plans the update, upgrade or restore that a command begins or continues. Throws `OperationalError` for a refusal, and
 // changes nothing.
 import { dirname } from 'node:path';
-import { findNodeLayout } from '../region/inventory/node-layout.ts';
-import { parseSurvey, formatSurveyScript } from '../bootstrap/survey/survey.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
-import { OperationalError } from '../lib/host/processes/exec.ts';
 import { findNode, getAttribute, type View } from '../lib/pacemaker/cib/region-view.ts';
 import type { ServerSettings } from '../lib/postgres/second-server/settings.ts';
 import { readAgentParameters } from '../status/facts/agent-parameters.ts';
@@ -13,17 +10,11 @@ import { expectOnlineAndUnpaused } from './cluster-steps.ts';
 import { findOuterConfig } from './configuration.ts';
 import { describeLogicalReplicationLosses } from './feeds/positions.ts';
 import { describeFirstTasks } from './first-backup.ts';
+import { findInstallation } from './installation.ts';
 import { describeAutomaticRollback, describeUpgradeRollback, listMajorUpgradeSteps } from './major.ts';
 import { expectNoNodeChange, expectRollbackNodes, expectSameNodes } from './membership.ts';
 import { describeStart, readProcedure, refuseIf, type Procedure, type ProcedurePlan, type Step } from './procedure.ts';
-import {
-  expectKnownVersion,
-  listNodes,
-  readView,
-  runAsPostgres,
-  type ConnectedRegion,
-  type Installation,
-} from './region.ts';
+import { expectKnownVersion, listNodes, readView, runAsPostgres, type ConnectedRegion } from './region.ts';
 import {
   expectRollbackPossible,
   mightHaveChangedData,
@@ -42,7 +33,6 @@ import {
 } from './rolling.ts';
 import { expectPromotable, expectReplaceable } from './stopping/checks.ts';
 import { expectUpgradable } from './stopping/upgrade-checks.ts';
-import { expectRepositoryUpgradable } from './repository.ts';
 import { isDisabled } from '../lib/pacemaker/stop-record.ts';
 import { isReader } from '../lib/pacemaker/node-roles.ts';
 
@@ -233,36 +223,6 @@ async function chooseUpdateKind(
   return version === present
     ? { ...common, kind: 'rolling update', to: from }
     : { ...common, kind: 'major upgrade', to: await findInstallation(region, version) };
-}
-
-/** Returns the data directory and the bindir that `cfha bootstrap` uses for a PostgreSQL major version. */
-async function findInstallation(region: ConnectedRegion, version: number): Promise<Installation> {
-  // After pg_upgrade, the server has a new system identifier and starts again at timeline 1. That server would fetch
-  // the former version's timeline history files from the archive. `cfha wal restore` and pgBackRest prevent that,
-  // because they compare the system identifier. cfha sets its own command without the key `restore_command`, so that
-  // key is accepted only with pgBackRest.
-  refuseIf(
-    region.spec.postgres.archive?.restore_command?.includes('pgbackrest') === false,
-    'postgres.archive.restore_command could restore WAL of the former version into the upgraded server. Remove postgres.archive for the upgrade',
-  );
-  await expectRepositoryUpgradable(region, version);
-  const surveys = await Promise.all(
-    listNodes(region).map(async (node) =>
-      parseSurvey(
-        await region.hosts.run(node, { argv: ['sh', '-s'], input: formatSurveyScript(['sh']), timeoutMs: 120_000 }),
-      ),
-    ),
-  );
-  const [first] = surveys;
-  if (
-    first?.servers[version] === undefined ||
-    surveys.some(({ servers }) => servers[version] !== first.servers[version])
-  )
-    throw new OperationalError(
-      `PostgreSQL ${version} is not installed on all nodes. Install it in addition to the present version. On EL, take PGDG's packages: a change of AppStream's stream would replace the programs of the running servers`,
-    );
-  const { data, bindir } = findNodeLayout(region.spec, first, version);
-  return { data, bindir };
 }
 
 const listDataReplacementSteps = (

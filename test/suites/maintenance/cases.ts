@@ -28,20 +28,24 @@ async function startBloated(world: World): Promise<readonly [Instance, Instance]
 
 async function removeBloat(world: World): Promise<void> {
   const [primary, standby] = await startBloated(world);
-  await expectJob(world, standby, { run: 'maintenance', code: 1, says: /this node is not the primary/ });
+  await expectJob(world, standby, { run: 'maintain-tables', code: 1, says: /this node is not the primary/ });
   say(
     await expectJob(world, primary, {
-      run: 'maintenance --plan',
+      run: 'maintain-tables --plan',
       code: 3,
       says: /reindex .*queue; x[^]*90 % of its rows are dead[^]*AUTOVACUUM_LATE/,
     }),
   );
   await stop(standby, 'fast');
   await untilTrue(primary, 'select count(*) = 0 from pg_stat_replication');
-  await expectJob(world, primary, { run: 'maintenance', code: 3, says: /a failover would not work/ });
+  await expectJob(world, primary, { run: 'maintain-tables', code: 3, says: /a failover would not work/ });
   await startStandby(world, primary);
-  say(await expectJob(world, primary, { run: 'maintenance', says: /kB freed/ }));
-  await expectJob(world, primary, { run: 'maintenance --plan', code: 3, says: /^No table and no index is bloated/ });
+  say(await expectJob(world, primary, { run: 'maintain-tables', says: /kB freed/ }));
+  await expectJob(world, primary, {
+    run: 'maintain-tables --plan',
+    code: 3,
+    says: /^No table and no index is bloated/,
+  });
 }
 
 async function startRebuild(world: World, primary: Instance): Promise<RunningJob> {
@@ -82,7 +86,7 @@ async function skipCrashingTask(world: World): Promise<void> {
   await second.ended;
   expect(!/^reindex .*queue; x/m.test(second.output()), second.output());
   await sql(standby, "select setval('brake', 1)");
-  await expectJob(world, standby, { run: 'maintenance', says: /reindex .*queue; x.*done/ });
+  await expectJob(world, standby, { run: 'maintain-tables', says: /reindex .*queue; x.*done/ });
   expect((await readValue(standby, `select (${note} is null)::text`)) === 'true', 'the note remains');
 }
 
@@ -115,7 +119,7 @@ async function interruptRebuilds(world: World): Promise<void> {
   await failOver(primary, standby);
   expect((await readValue(standby, invalidSql)).includes('x_ccnew'), 'the rebuild has left no invalid index');
   await interruptDrop(world, standby);
-  await expectJob(world, standby, { run: 'maintenance', code: 3, says: /dropped/ });
+  await expectJob(world, standby, { run: 'maintain-tables', code: 3, says: /dropped/ });
   expect(
     (await readValue(standby, invalidSql)) === 'foreign_ccnew',
     'the invalid index remains, or that of an administrator is gone',
@@ -134,15 +138,15 @@ async function nameSearchPathRemedy(world: World): Promise<void> {
   await sql(primary, 'analyze rows; alter function caller reset search_path');
   world.settings = { maintenance: { tables: ['rows'], max_commit_ms: 5000 } };
   const says = /ALTER FUNCTION public\.caller\(integer\) SET search_path/;
-  await expectJob(world, primary, { run: 'maintenance', code: 3, says });
+  await expectJob(world, primary, { run: 'maintain-tables', code: 3, says });
   await sql(primary, 'alter function caller set search_path = public, pg_temp');
-  await expectJob(world, primary, { run: 'maintenance', says: /kB freed/ });
+  await expectJob(world, primary, { run: 'maintain-tables', says: /kB freed/ });
 }
 
 export const cases: readonly Case<World>[] = [
   {
     level: 'release',
-    covers: ['maintenance'],
+    covers: ['maintain-tables'],
     name: 'bloat is planned, and removed only while a standby streams',
     play: removeBloat,
   },

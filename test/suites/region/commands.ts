@@ -86,7 +86,7 @@ async function planUpgrade(stage: Stage): Promise<void> {
   cpSync(stage.cfha, other);
   appendFileSync(other, '\n');
   await expectPlanOnHosts(stage, /db2\/executable/, () =>
-    stage.must('admin', [other, 'upgrade', stage.region.path, '--plan', '--yes']),
+    stage.must('admin', [other, 'upgrade-cfha', stage.region.path, '--plan', '--yes']),
   );
 }
 
@@ -96,7 +96,7 @@ export const commandCases: readonly RegionCase[] = [
   {
     ...about,
     name: 'the plan of cfha upgrade replaces no executable',
-    covers: ['upgrade --plan'],
+    covers: ['upgrade-cfha --plan'],
     ends: 'as it began',
     play: planUpgrade,
   },

@@ -146,7 +146,9 @@ async function replaceVolumes(old: Stage): Promise<void> {
   await expectNodes('15|1', /wal PG_15_\d+$/);
   await installVersion(stage, 17);
   await plan(/upgrade a copy/, 'update');
-  await cfha('update', '--set=work_mem=9MB');
+  await plan(/upgrade a copy/, 'upgrade-postgres');
+  // Both commands work on one record.
+  await cfha('upgrade-postgres', '--set=work_mem=9MB');
   await sql('insert into rows values (4)');
   await expectNodes('17|5', /wal PG_17_\d+ cfha-former$/);
   await cfha('update', '--back');
@@ -202,6 +204,8 @@ const cases: readonly RegionCase[] = [
       'backup restore-region --to',
       'backup restore-region --accept',
       'backup restore-region --plan',
+      'upgrade-postgres',
+      'upgrade-postgres --plan',
       'update --plan',
       'update --back',
       'update --accept',

@@ -97,7 +97,7 @@ async function planJobs(world: World): Promise<void> {
 
   await sql(primary, `${bloatSql}; alter table queue set (autovacuum_vacuum_scale_factor = 0.02)`);
   await sql(primary, 'vacuum analyze queue');
-  await plan(world, `maintenance ${settings}`, /"plan":\[.*reindex.*queue; x/);
+  await plan(world, `maintain-tables ${settings}`, /"plan":\[.*reindex.*queue; x/);
 }
 
 async function planHostChanges(world: World): Promise<void> {
@@ -136,7 +136,7 @@ const cases = [
   declareCase('the plans for the archive write nothing', ['wal init', 'wal prune'], planArchiveChanges),
   declareCase(
     'the plans of the jobs write nothing',
-    ['backup take', 'backup run', 'backup prove', 'backup restore', 'maintenance'],
+    ['backup take', 'backup run', 'backup prove', 'backup restore', 'maintain-tables'],
     planJobs,
   ),
   declareCase(
