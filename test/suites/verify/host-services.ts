@@ -12,8 +12,9 @@ const networkFile = '10-netplan-eth0.network';
 const formatChange = (verb: string): string =>
   `systemctl ${verb} systemd-networkd; /lib/systemd/systemd-networkd-wait-online --interface=eth0`;
 
+// The testbed's address has no broadcast address, and networkd of Debian 12 fails to add one to an existing address.
 const formatSetUp = (node: string): string => `mkdir -p /run/systemd/network
-printf '%s\\n' [Match] Name=eth0 [Network] Address=${addressOf(node)}/24 IPv6AcceptRA=no >/run/systemd/network/${networkFile}
+printf '%s\\n' [Match] Name=eth0 [Network] IPv6AcceptRA=no [Address] Address=${addressOf(node)}/24 Broadcast=no >/run/systemd/network/${networkFile}
 ${formatChange('start')}
 rm -r /var/log/journal; systemctl restart systemd-journald`;
 
