@@ -19,7 +19,7 @@ wait $pid && code=0 || code=$?
 wait
 exit "$code"`;
 
-const listPackagesScript = `if [ -s /var/lib/dpkg/status ]; then dpkg-query --show --showformat='\${binary:Package} \${Version}\\n'
+const listPackagesScript = `if [ -e /etc/debian_version ]; then dpkg-query --show --showformat='\${binary:Package} \${Version}\\n'
 else rpm --query --all --queryformat '%{NAME} %{VERSION}-%{RELEASE}\\n'; fi`;
 
 /** A kernel may be installed in several versions. */
