@@ -91,7 +91,7 @@ export function listBaseBackupCommands(
     prepareDirectoryCommand(context, name),
     {
       on: name,
-      summary: 'take a base backup over the network, and verify it',
+      summary: 'take a base backup with pg_basebackup, and verify it',
       ...take(null),
       inputFrom: {
         on: from.name,

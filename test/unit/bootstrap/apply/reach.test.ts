@@ -109,8 +109,8 @@ describe('a region of three', () => {
     expect(await run(context, hosts)).toMatchObject({ ended: 'done' });
     const copied = hosts.story.filter((line) => line.includes('base backup'));
     expect(copied).toEqual([
-      'db2: take a base backup over the network, and verify it',
-      'db3: take a base backup over the network, and verify it',
+      'db2: take a base backup with pg_basebackup, and verify it',
+      'db3: take a base backup with pg_basebackup, and verify it',
     ]);
     expect(await run(context, hosts)).toMatchObject({ ended: 'done', executed: 0 });
   });
@@ -125,7 +125,7 @@ describe('a region of three', () => {
     const before = hosts.story.length;
     expect(await run(context, hosts)).toMatchObject({ ended: 'done' });
     const copied = hosts.story.slice(before).filter((line) => line.includes('base backup'));
-    expect(copied).toEqual(['db3: take a base backup over the network, and verify it']);
+    expect(copied).toEqual(['db3: take a base backup with pg_basebackup, and verify it']);
   });
 
   it.each([

@@ -86,9 +86,9 @@ describe('a move to new nodes', () => {
           /initdb|take a base|switch over|(to|from|create) the cluster($|,)/.test(one) && !one.startsWith('push'),
       ),
     ).toEqual([
-      'take a base backup over the network, and verify it',
+      'take a base backup with pg_basebackup, and verify it',
       'add db3 to the cluster, and start it',
-      'take a base backup over the network, and verify it',
+      'take a base backup with pg_basebackup, and verify it',
       'add db4 to the cluster, and start it',
       'remove db2 from the cluster',
       'switch over to db3',
