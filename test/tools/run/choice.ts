@@ -53,11 +53,12 @@ export function listDueInGate(all: readonly Listed[], { since, isPresent }: Gate
 }
 
 /**
- * The failed cases come first, then those without a result, then the oldest. Every run has the default cases, so they
- * do not roll.
+ * The failed cases come first, then the skipped ones and those without a result, then the oldest. Every run has the
+ * default cases, so they do not roll.
  */
 export function orderRollingRun(all: readonly Listed[]): readonly Job[] {
-  const rank = (one: Listed): string => (hasFailed(one) ? '0' : `1 ${one.last?.at ?? ''}`);
+  const passedAt = ({ last }: Listed): string => (last?.verdict === 'passed' ? last.at : '');
+  const rank = (one: Listed): string => (hasFailed(one) ? '0' : `1 ${passedAt(one)}`);
   const rolling = all.filter((one) => one.level !== 'default' || hasFailed(one));
   return makeRecordedJobs(
     rolling.toSorted((a, b) => rank(a).localeCompare(rank(b))),

@@ -55,13 +55,14 @@ test('the rolling run plays each failure with its seed, then the unplayed cases,
     aCase('wal old', 'release', { at: before }),
     aCase('wal always', 'default'),
     aCase('wal never', 'full'),
+    aCase('wal skipped', 'full', { verdict: 'skipped' }),
     aCase('feed a', 'full', { verdict: 'failed', seed: 7 }),
     aCase('feed b', 'full', { verdict: 'failed', seed: 8 }),
   ];
   expect(summarize(orderRollingRun(all))).toEqual([
     ['feed a', 7],
     ['feed b', 8],
-    ['wal never', undefined],
+    ['wal never,wal skipped', undefined],
     ['wal old', undefined],
     ['wal new', undefined],
   ]);
