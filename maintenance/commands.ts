@@ -1,5 +1,6 @@
-// cfha maintain-tables: vacuums bloated tables and rebuilds bloated indexes. One VACUUM or REINDEX is a task. The command
-// prints the planned tasks, runs them once, or runs as a service that repeats the tasks while this node is the primary.
+// cfha maintain-tables: vacuums bloated tables and rebuilds bloated indexes. One VACUUM or REINDEX is a task. The
+// command prints the planned tasks, runs them once, or runs as a service that repeats the tasks while this node is the
+// primary.
 import type { Preview } from '../lib/command/unattended.ts';
 import { monotonicMs } from '../lib/host/clock.ts';
 import { cleanLine } from '../lib/host/foreign-text.ts';

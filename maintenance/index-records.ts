@@ -93,8 +93,8 @@ type Cleanup = { readonly dropped: readonly string[]; readonly failures: Readonl
 
 /**
  * Drops the invalid indexes of interrupted rebuilds. An invalid index that stays would still be updated by every write.
- * The caller holds the lock that allows only one `cfha maintain-tables` on a node. So any session whose application_name is
- * `taskApplicationName` is left from a killed run, and this function terminates it.
+ * The caller holds the lock that allows only one `cfha maintain-tables` on a node. So any session whose
+ * application_name is `taskApplicationName` is left from a killed run, and this function terminates it.
  */
 export async function dropLeftoverIndexes(
   data: string,

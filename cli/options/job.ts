@@ -1,4 +1,5 @@
-// The options and exit codes that `cfha backup`, `cfha maintain-tables`, `cfha scan` and other unattended commands share.
+// The options and exit codes that `cfha backup`, `cfha maintain-tables`, `cfha scan` and other unattended commands
+// share.
 import type { Job, JobInvocation } from '../../lib/jobs/job.ts';
 import type { CommandContext } from '../context.ts';
 import { planOptions } from './shared.ts';

@@ -12,8 +12,8 @@ export const jsonOption = declareSwitch('Print one JSON object');
 export const jsonLinesOption = declareSwitch('Print JSON lines');
 
 /**
- * The options that `cfha bootstrap`, `cfha adopt` and `cfha upgrade-cfha` share, because these commands perform the steps of
- * a plan.
+ * The options that `cfha bootstrap`, `cfha adopt` and `cfha upgrade-cfha` share, because these commands perform the
+ * steps of a plan.
  */
 export const planOptions = {
   plan: declareSwitch('Print the steps and change nothing'),

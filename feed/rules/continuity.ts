@@ -131,8 +131,8 @@ export function findAutomaticRepairObstacle(facts: ContinuityFacts, isEnabled: b
 }
 
 /**
- * Returns the server from which `cfha upgrade-postgres` has made the region's data; otherwise the region itself. A dump carries a
- * foreign note.
+ * Returns the server from which `cfha upgrade-postgres` has made the region's data; otherwise the region itself. A dump
+ * carries a foreign note.
  */
 function findPredecessor(region: ContinuityFacts['region']): SystemAndTimeline {
   const [, successor, system = '', timeline] = /^(\S+) (\S+) (\d+)$/.exec(region.upgrade ?? '') ?? [];

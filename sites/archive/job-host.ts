@@ -1,5 +1,5 @@
-// Reads the settings of `cfha backup` and `cfha maintain-tables`. Bootstrap writes them into jobs.json. A site of a pair
-// that lacks that file, or its key `backup`, gets them from global.yaml.
+// Reads the settings of `cfha backup` and `cfha maintain-tables`. Bootstrap writes them into jobs.json. A site of a
+// pair that lacks that file, or its key `backup`, gets them from global.yaml.
 import { formatFileProblems } from '../../lib/config-file/yaml-file.ts';
 import { exists } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';

@@ -36,7 +36,9 @@ export type PairRun = BootstrapRunContext & {
   readonly sideEffects: SideEffects<PairFacts>;
 };
 
-/** `upgradePair`: what `cfha upgrade-cfha` does after the survey of the hosts, in place of the preflight and the goals. */
+/**
+ * `upgradePair`: what `cfha upgrade-cfha` does after the survey of the hosts, in place of the preflight and the goals.
+ */
 type PairRequest = BootstrapRequest & {
   readonly upgradePair?: (run: PairRun, surveyed: readonly Message[]) => Promise<ExitCode>;
 };

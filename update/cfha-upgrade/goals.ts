@@ -1,5 +1,5 @@
-// The rules of `cfha upgrade-cfha`: the order of the nodes, the desired states (goals) of one node, and the problems that
-// stop the command. The functions here have no side effects.
+// The rules of `cfha upgrade-cfha`: the order of the nodes, the desired states (goals) of one node, and the problems
+// that stop the command. The functions here have no side effects.
 import { getOwn } from '../../lib/own-property.ts';
 import { sumFailCounts } from '../../lib/pacemaker/cib/operations.ts';
 import { readLastFailure } from '../../lib/pacemaker/last-failure.ts';

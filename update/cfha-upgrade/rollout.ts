@@ -1,5 +1,5 @@
-// cfha upgrade-cfha: installs this cfha executable on one node after the other. After each node, the command checks for some
-// seconds that the region or the pair stays healthy.
+// cfha upgrade-cfha: installs this cfha executable on one node after the other. After each node, the command checks for
+// some seconds that the region or the pair stays healthy.
 import type { Goal } from '../../bootstrap/plan/goal.ts';
 import { describeRegion } from '../../region/file/schema.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
