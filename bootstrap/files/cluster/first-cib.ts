@@ -6,8 +6,8 @@ import { getOwnIdentity } from '../../../lib/host/identity.ts';
 import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
 import { runChecked } from '../../../lib/host/processes/checked.ts';
 import { recordOf } from '../../../lib/record-schema.ts';
-import { savedCibFile } from '../../../status/facts/topics/cluster.ts';
 
+const cibFile = '/var/lib/pacemaker/cib/cib.xml';
 const setId = 'cib-bootstrap-options';
 
 /** Returns the output of `cibadmin --empty` with the properties, under the ids that pcs gives them. */
@@ -26,6 +26,6 @@ export const writeFirstCibCall = defineNodeCall({
   answer: z.void(),
   run: async ({ properties }, { exec }) => {
     const cib = addProperties(await runChecked(exec, ['cibadmin', '--empty']), properties);
-    createFile(savedCibFile, cib, { ...getOwnIdentity(), mode: 0o600 });
+    createFile(cibFile, cib, { ...getOwnIdentity(), mode: 0o600 });
   },
 });
