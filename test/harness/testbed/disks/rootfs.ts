@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, w
 import { sourcesFor, type SourcesFile } from './apt-sources.ts';
 import { cacheRoot } from '../layout.ts';
 import { whileLocked } from '../host/lock.ts';
+import { ensureRequirements } from '../host/requirements.ts';
 import { must, run } from '../processes.ts';
 import { Refusal, badUsage } from '../refusal.ts';
 
@@ -91,6 +92,7 @@ export async function ensureRootfs(
   const name = `${suite}-${createHash('sha256').update(recipe(suite).join('\n')).digest('hex').slice(0, 12)}`;
   const dir = `${cacheRoot}/${name}`;
   if (existsSync(dir)) return dir;
+  ensureRequirements();
   mkdirSync(cacheRoot, { recursive: true });
   return whileLocked(`${cacheRoot}/.lock`, async () => {
     if (existsSync(dir)) return dir; // another run built it while we waited
