@@ -10,6 +10,7 @@ import { statusStateDirectory } from '../lib/pacemaker/status-record.ts';
 import { humanDelegate, parseFenceHistory } from '../lib/pacemaker/fencing/history.ts';
 import { parseClusterLog, type ClusterLogLine, listClusterLogs } from '../lib/pacemaker/cluster-log.ts';
 import { loggedEventPatterns, type LoggedEvent } from './signs.ts';
+import { savedCibFile } from '../lib/pacemaker/cib/file.ts';
 
 /**
  * The file in which cfha-status.service saves log lines for a year, because log rotation deletes the original logs
@@ -42,7 +43,7 @@ export async function readNodeRecords(read: ReadOutput, sinceSeconds: number): P
   return parseNodeRecords({
     time: await read(['date', '+%s.%N %z']),
     zoneFile: await read(['readlink', '-f', '/etc/localtime']),
-    cib: await read(['head', '-c', '4000000', '/var/lib/pacemaker/cib/cib.xml']),
+    cib: await read(['head', '-c', '4000000', savedCibFile]),
     fencing: await read(fenceHistory),
     log: await readLogEvents(read, sinceSeconds),
     journal: await read(selectEventsArgv(journal, maxJournalLines)),

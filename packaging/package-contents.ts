@@ -1,6 +1,7 @@
 // Defines the files and the description of cfha's .deb and .rpm packages, and the check that runs before a package is
 // removed.
 import { agentAliasPath, agentPath, executablePath } from '../region/inventory/paths.ts';
+import { savedCibFile } from '../lib/pacemaker/cib/file.ts';
 
 export type PackageKind = 'deb' | 'rpm';
 
@@ -126,7 +127,7 @@ export const compressedWalRefusal = `cfha: the earlier version cannot read the c
  * Shell script that refuses to remove the package while the cluster or a pair of sites uses cfha. Without the agent,
  * Pacemaker could not stop PostgreSQL. An upgrade does not run this script.
  */
-export const beforeRemovalScript = `if systemctl --quiet is-active pacemaker 2>/dev/null && grep -q -e 'type="cfpgsql"' -e 'provider="cfha"' /var/lib/pacemaker/cib/cib.xml 2>/dev/null; then
+export const beforeRemovalScript = `if systemctl --quiet is-active pacemaker 2>/dev/null && grep -q -e 'type="cfpgsql"' -e 'provider="cfha"' ${savedCibFile} 2>/dev/null; then
   echo 'cfha: the cluster on this node runs ocf:custom:cfpgsql or ocf:cfha:pgsql. First run: pcs cluster stop, or cfha migrate RESOURCE --back' >&2
   exit 1
 fi

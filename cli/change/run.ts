@@ -15,7 +15,7 @@ import { returnCaller } from '../../lib/pacemaker/placement/preference.ts';
 import { configFile } from '../../sites/config/site-name.ts';
 import { readMeasurements } from '../../status/collect/measurements.ts';
 import { collectWork } from '../../status/collect/work.ts';
-import { savedCibFile } from '../../status/facts/topics/cluster.ts';
+import { savedCibFile } from '../../lib/pacemaker/cib/file.ts';
 import type { ParsedCall } from '../command-tree.ts';
 import type { CommandContext } from '../context.ts';
 import { listRecordedArgs } from './recorded-args.ts';

@@ -5,6 +5,7 @@ import { buildRegionView, getAttribute, type View } from './cib/region-view.ts';
 import { parseCib } from './cib/sections.ts';
 import { parseRole } from './cib/values.ts';
 import { cloneResourceArgv } from './clone-resource.ts';
+import { savedCibFile } from './cib/file.ts';
 
 const name = 'cfha-stop';
 
@@ -43,7 +44,7 @@ export const readSavedCibArgv: Argv = [
   '-euc',
   '[ ! -f "$1" ] || runuser -u hacluster -- head -c 16000000 -- "$1" </dev/null',
   'saved-cib',
-  '/var/lib/pacemaker/cib/cib.xml',
+  savedCibFile,
 ];
 
 /** Judges the output of `readSavedCibArgv`. Throws `OperationalError` if a CIB with a record is damaged. */

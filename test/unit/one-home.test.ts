@@ -34,6 +34,12 @@ const facts = [
     copies: ["['systemd-run', '--quiet', 'ip', 'link']"],
   },
   { home: 'meta/agent-names.ts', pattern: /\(recovery\|rep_mode/, copies: ["file !~ '/(recovery|rep_mode)[.]conf$'"] },
+  { home: 'lib/pacemaker/cib/file.ts', pattern: /\/cib\/cib\.xml/, copies: ["'/var/lib/pacemaker/cib/cib.xml'"] },
+  {
+    home: 'lib/pacemaker/cib/nvpairs.ts',
+    pattern: /<nvpair [^>]*value=/,
+    copies: ['<nvpair id="a" name="b" value="c"/>'],
+  },
   { home: 'lib/pacemaker/node-name.ts', pattern: /\[\.-\]\/g, ['"]_/, copies: ["node.replaceAll(/[.-]/g, '_')"] },
   { home: 'lib/host/network/port-script.ts', pattern: /\/dev\/tcp\//, copies: ['exec 3<>/dev/tcp/db1/22'] },
   { home: 'lib/config-file/ssh-values.ts', pattern: /known_hosts: key\(/, copies: ['known_hosts: key(filePath)'] },

@@ -6,7 +6,8 @@ import { monotonicMs } from '../../lib/host/clock.ts';
 import { readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { parseCib, type Cib } from '../../lib/pacemaker/cib/sections.ts';
-import { savedCibFile, savedCibTopic } from '../../status/facts/topics/cluster.ts';
+import { savedCibFile } from '../../lib/pacemaker/cib/file.ts';
+import { savedCibTopic } from '../../status/facts/topics/cluster.ts';
 import { longRestMs, type Measurer } from '../measurer.ts';
 
 /** The time that Pacemaker gets to save a change. */

@@ -9,6 +9,7 @@ import { requireUser } from '../../../lib/host/identity.ts';
 import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
 import { runChecked } from '../../../lib/host/processes/checked.ts';
 import { draftSuffix } from '../../../lib/host/files/transfer.ts';
+import { savedCibDirectory } from '../../../lib/pacemaker/cib/file.ts';
 
 export const readClusterFileCall = defineNodeCall({
   name: 'read-cluster-file',
@@ -44,7 +45,7 @@ export const removeCibCall = defineNodeCall({
   run: async (_, { exec }) => {
     await runChecked(exec, ['systemctl', 'stop', 'pacemaker', 'corosync']);
     asServiceUser(await requireUser('hacluster', exec), () => {
-      for (const path of listMatching('/var/lib/pacemaker/cib')) if (findEntry(path)?.isFile()) removeFile(path);
+      for (const path of listMatching(savedCibDirectory)) if (findEntry(path)?.isFile()) removeFile(path);
     });
   },
 });

@@ -5,17 +5,15 @@ import { createFile } from '../../../lib/host/files/disk.ts';
 import { getOwnIdentity } from '../../../lib/host/identity.ts';
 import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
 import { runChecked } from '../../../lib/host/processes/checked.ts';
+import { savedCibFile } from '../../../lib/pacemaker/cib/file.ts';
+import { formatNvpairs } from '../../../lib/pacemaker/cib/nvpairs.ts';
 import { recordOf } from '../../../lib/record-schema.ts';
 
-const cibFile = '/var/lib/pacemaker/cib/cib.xml';
 const setId = 'cib-bootstrap-options';
 
 /** Returns the output of `cibadmin --empty` with the properties, under the ids that pcs gives them. */
 function addProperties(emptyCib: string, properties: Readonly<Record<string, string>>): string {
-  const pairs = Object.entries(properties).map(
-    ([name, value]) => `<nvpair id="${setId}-${name}" name="${name}" value="${value}"/>`,
-  );
-  const set = `<cluster_property_set id="${setId}">${pairs.join('')}</cluster_property_set>`;
+  const set = `<cluster_property_set id="${setId}">${formatNvpairs(setId, properties)}</cluster_property_set>`;
   return emptyCib.replace('<crm_config/>', `<crm_config>${set}</crm_config>`);
 }
 
@@ -26,6 +24,6 @@ export const writeFirstCibCall = defineNodeCall({
   answer: z.void(),
   run: async ({ properties }, { exec }) => {
     const cib = addProperties(await runChecked(exec, ['cibadmin', '--empty']), properties);
-    createFile(cibFile, cib, { ...getOwnIdentity(), mode: 0o600 });
+    createFile(savedCibFile, cib, { ...getOwnIdentity(), mode: 0o600 });
   },
 });

@@ -5,6 +5,7 @@ import { escapeXml } from '../../../meta/metadata-xml.ts';
 import type { Argv } from '../../host/processes/exec.ts';
 import { child, children, descendants, getElementId, readNvpairs, type Element } from './element.ts';
 import { isTrue } from './values.ts';
+import { formatNvpairs } from './nvpairs.ts';
 
 /**
  * A period of maintenance mode. Times are in ms since 1970. `by`: the user who started the pause, and that user's host.
@@ -55,16 +56,14 @@ function readPause(set: Element | undefined): Pause | undefined {
 
 /** Returns the command that creates the pause, or replaces its values. cibadmin(8) */
 export function pauseArgv({ since, until, by, why }: Pause): Argv {
-  const pair = (name: string, value: string) =>
-    `<nvpair id="${pauseId}-${name}" name="${name}" value="${escapeXml(value)}"/>`;
   const rule = `<rule id="${pauseId}-rule" score="INFINITY" boolean-op="and"><date_expression id="${pauseId}-until" operation="lt" end="${formatCibTime(until)}"/></rule>`;
-  const pairs = [
-    pair(maintenanceOption, 'true'),
-    pair(`${pauseId}-since`, formatCibTime(since)),
-    pair(`${pauseId}-by`, by),
-    pair(`${pauseId}-why`, why),
-  ];
-  const xml = `<cluster_property_set id="${pauseId}">${rule}${pairs.join('')}</cluster_property_set>`;
+  const pairs = formatNvpairs(pauseId, {
+    [maintenanceOption]: 'true',
+    [`${pauseId}-since`]: formatCibTime(since),
+    [`${pauseId}-by`]: by,
+    [`${pauseId}-why`]: why,
+  });
+  const xml = `<cluster_property_set id="${pauseId}">${rule}${pairs}</cluster_property_set>`;
   return ['cibadmin', '--modify', '--allow-create', '--scope=crm_config', `--xml-text=${xml}`];
 }
 

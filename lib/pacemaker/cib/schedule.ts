@@ -1,9 +1,9 @@
 // Reads and writes a scheduled switchover. The schedule is stored as cluster options that Pacemaker ignores. So every
 // node can read the schedule, and the schedule survives a restart of all nodes.
-import { escapeXml } from '../../../meta/metadata-xml.ts';
 import type { Argv } from '../../host/processes/exec.ts';
 import { children, getElementId, readNvpairs, type Element } from './element.ts';
 import { formatCibTime } from './pause.ts';
+import { formatNvpair } from './nvpairs.ts';
 
 export type ScheduledSwitchover = {
   /** The time of the switchover, in ms since 1970. */
@@ -37,9 +37,7 @@ export function readSchedule(config: Element | undefined): ScheduledSwitchover |
 
 function modifyScheduleArgv(values: Readonly<Record<string, string | undefined>>): Argv {
   const pairs = Object.entries(values).flatMap(([name, value]) =>
-    value === undefined
-      ? []
-      : [`<nvpair id="${scheduleId}-${name}" name="${scheduleId}-${name}" value="${escapeXml(value)}"/>`],
+    value === undefined ? [] : [formatNvpair(`${scheduleId}-${name}`, `${scheduleId}-${name}`, value)],
   );
   const xml = `<cluster_property_set id="${scheduleId}">${pairs.join('')}</cluster_property_set>`;
   return ['cibadmin', '--modify', '--allow-create', '--scope=crm_config', `--xml-text=${xml}`];

@@ -7,6 +7,7 @@ import type { Argv } from '../../host/processes/exec.ts';
 import { children, descendants, getElementId, type Element } from './element.ts';
 import type { Cib } from './sections.ts';
 import { isTrue } from './values.ts';
+import { formatNvpairs } from './nvpairs.ts';
 
 /**
  * The role of a region in a pair of sites. `leading`: the region has the Pacemaker ticket, and Pacemaker promotes one
@@ -68,10 +69,8 @@ export const deleteTicketConstraintArgv: Argv = [
  */
 export function setUpstreamArgv(resource: string, address: string): Argv {
   const parameters = { master_ip: address, replication_slot_name: '', logical_slots: 'keep', restore_command: '' };
-  const pairs = Object.entries(parameters).map(
-    ([name, value]) => `<nvpair id="${upstreamId}-${name}" name="${name}" value="${escapeXml(value)}"/>`,
-  );
-  const set = `<instance_attributes id="${upstreamId}" score="INFINITY">${pairs.join('')}</instance_attributes>`;
+  const pairs = formatNvpairs(upstreamId, parameters);
+  const set = `<instance_attributes id="${upstreamId}" score="INFINITY">${pairs}</instance_attributes>`;
   return [
     'cibadmin',
     '--modify',

@@ -11,6 +11,4 @@ export const placementTopic: Topic<Placement> = {
   schema: z.object({ defects: z.array(defectSchema) }),
 };
 
-export const savedCibFile = '/var/lib/pacemaker/cib/cib.xml';
-
 export const savedCibTopic: Topic<boolean> = { name: 'cib_saved', subject: 'its copy of the CIB', schema: z.boolean() };

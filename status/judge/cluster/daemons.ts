@@ -1,7 +1,8 @@
 // What the nodes have measured about Corosync's links, the saved CIB, and their room for the resources. Pure.
 import type { NodeView } from '../../../lib/pacemaker/cib/region-view.ts';
 import { readTopic } from '../../facts/topic.ts';
-import { placementTopic, savedCibFile, savedCibTopic } from '../../facts/topics/cluster.ts';
+import { savedCibFile } from '../../../lib/pacemaker/cib/file.ts';
+import { placementTopic, savedCibTopic } from '../../facts/topics/cluster.ts';
 import { lossyLinksTopic } from '../../facts/topics/network.ts';
 import { act, type Problem, type Warning } from '../finding.ts';
 import type { Region } from '../region.ts';

@@ -13,6 +13,7 @@ import { OperationalError, type Exec } from '../../../lib/host/processes/exec.ts
 import { compressionRecordFile } from '../../../meta/wal/archive.ts';
 import { watcherStateDirectory } from '../../../meta/watcher.ts';
 import { agentAliasPath, agentPath, executablePath, routesUnitPath } from '../../../region/inventory/paths.ts';
+import { savedCibFile } from '../../../lib/pacemaker/cib/file.ts';
 
 const remove = (exec: Exec, paths: readonly string[]) => runChecked(exec, ['rm', '-rf', '--', ...paths]);
 const systemctl = (exec: Exec, ...words: readonly string[]) => runChecked(exec, ['systemctl', ...words]);
@@ -34,7 +35,7 @@ export const removeClusterCall = defineNodeCall({
 
 /** pcs ignores its own errors, so its result is checked. */
 async function destroyCluster(exec: Exec): Promise<void> {
-  const isConfigured = (): boolean => ['/etc/corosync/corosync.conf', '/var/lib/pacemaker/cib/cib.xml'].some(exists);
+  const isConfigured = (): boolean => ['/etc/corosync/corosync.conf', savedCibFile].some(exists);
   if (isConfigured()) await runChecked(exec, ['pcs', 'cluster', 'destroy']);
   if (isConfigured() || (await succeeds(exec, ['systemctl', '--quiet', 'is-active', 'corosync', 'pacemaker'])))
     throw new OperationalError('pcs cluster destroy has left the cluster in place');
