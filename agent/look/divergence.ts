@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { readByteRange } from '../../lib/host/files/bounded-read.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
-import { replaceFile } from '../../lib/host/files/disk.ts';
+import { exists, replaceFile } from '../../lib/host/files/disk.ts';
 import type { User } from '../../lib/host/identity.ts';
 import { OperationalError, type Exec, type Result } from '../../lib/host/processes/exec.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
@@ -18,6 +18,7 @@ import { withPrimaryClient, queryPrimaryHistory, type PrimaryConnectionContext }
 import {
   judgeDivergence,
   findRangeToCompare,
+  omitUnflushedWal,
   removeEmptyTimelines,
   type ByteComparison,
   type DivergenceEvidence,
@@ -64,9 +65,11 @@ export function describeComparedServers(context: PrimaryConnectionContext): Comp
 export async function gatherDivergenceEvidence(servers: ComparedServers): Promise<DivergenceEvidence> {
   try {
     const { lineage, written, control } = await readLocalHistory(servers);
+    const isCopy = asServiceUser(servers.user, () => exists(join(servers.data, 'backup_label')));
     return await servers.withPrimary(async (primary) => {
       const other = await servers.queryHistory(primary);
-      const histories = { local: lineage, other };
+      const found = { local: lineage, other };
+      const histories = isCopy ? omitUnflushedWal(found, written) : found;
       const range = findRangeToCompare(histories, { written, segmentBytes: control.segmentBytes });
       const comparison = range === undefined ? skippedComparison : await compareWal(servers, primary, range);
       const evidence = judgeDivergence(histories, comparison.bytes, servers.restartsOnPromote);

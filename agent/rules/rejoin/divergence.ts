@@ -77,6 +77,17 @@ export function removeEmptyTimelines(lineage: TimelineHistory): TimelineHistory 
 }
 
 /**
+ * Returns the histories of data that were just rewound or cloned, without the WAL that they need but do not have yet.
+ * pg_rewind makes them need all that the primary has inserted, and an idle primary reports that only when it has flushed
+ * it, up to 15 s later. `written`: the end of the WAL in pg_wal.
+ */
+export function omitUnflushedWal({ local, other }: HistoriesToCompare, written: Lsn): HistoriesToCompare {
+  if (!('answers' in other) || other.answers.timeline !== local.timeline) return { local, other };
+  const { end } = other.answers;
+  return { local: written <= end && end < local.end ? { ...local, end } : local, other };
+}
+
+/**
  * Returns the range of the primary's WAL to compare with the local WAL. The bytes in that range are equal if both
  * servers really share the timeline. `written`: the end of the WAL in pg_wal. The range never passes `written`,
  * although `local.end` can be later: after a rewind or a base backup, the data need WAL that pg_wal lacks.

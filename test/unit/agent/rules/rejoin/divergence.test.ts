@@ -6,6 +6,7 @@ import {
   buildPreservedWalName,
   formatEvidenceAttribute,
   findRangeToCompare,
+  omitUnflushedWal,
 } from '../../../../../agent/rules/rejoin/divergence.ts';
 
 const systemId = '7000000000000000001';
@@ -54,6 +55,16 @@ describe('the stretch of WAL that has to be the same', () => {
     expect(findRangeToCompare({ local, other: { ...primary, inRecovery: true } }, where)).toBeUndefined();
     expect(findRangeToCompare({ local, other: { silent: 'no answer' } }, where)).toBeUndefined();
   });
+});
+
+it.each([
+  ['is left out if the primary has all that is written', 2, 0x3400000n, 0x3400800n, 0x3400000n],
+  ['stays if the primary has flushed it', 2, 0x3200000n, 0x3300000n, 0x3300000n],
+  ['stays if the primary lacks written WAL', 2, 0x3400008n, 0x3400800n, 0x3400800n],
+  ['stays if the primary has another timeline', 1, 0x3000100n, 0x3400800n, 0x3400800n],
+])('the WAL that rewound data need %s', (_, timeline, written, end, expected) => {
+  const local = { systemId, timeline, end, ancestors: ancestors.slice(0, timeline - 1) };
+  expect(omitUnflushedWal({ local, other: primary }, written).local.end).toBe(expected);
 });
 
 describe('the evidence', () => {
