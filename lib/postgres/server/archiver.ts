@@ -1,4 +1,4 @@
-// Tests whether a server's archiver works, and gives it the first segment of a new timeline.
+// Tests whether a server's archiver works, and ends the first segment of a new timeline.
 import { describeSessionFailure } from '../client/failure.ts';
 import { openSession, type ConnectionTarget } from '../client/session.ts';
 
@@ -26,9 +26,17 @@ export const archiveStallSql = `(select extract(epoch from now() - oldest)::int
 const switchWaitMs = 20;
 
 /**
- * Ends the current segment of a server that has just been promoted, so that the segment is archived at once. Until then
- * no restore can reach the new timeline, or the last commits before it. Returns why the server was not reached or has
- * refused; never throws.
+ * SQL for whether the WAL has reached the last eighth of its segment. The former timeline may then end in a record whose
+ * rest was never written to the next segment, as after a full disk. A server that has the start of that record asks for
+ * the next segment, and does not stream before the primary has begun it (WaitForWALToBecomeAvailable in xlogrecovery.c).
+ */
+const isNearSegmentEndSql = `((pg_walfile_name_offset(pg_current_wal_insert_lsn())).file_offset
+ > (select setting::int / 8 * 7 from pg_settings where name = 'wal_segment_size'))`;
+
+/**
+ * Ends the current segment of a server that has just been promoted, if it archives or the segment is nearly full. Until
+ * that segment is archived, no restore can reach the new timeline, or the last commits before it. Returns why the server
+ * was not reached or has refused; never throws.
  */
 export async function switchFirstSegment(target: ConnectionTarget): Promise<string | undefined> {
   try {
@@ -39,7 +47,7 @@ export async function switchFirstSegment(target: ConnectionTarget): Promise<stri
       settings: { statement_timeout: '0' },
     });
     return await session
-      .query(`select pg_switch_wal() where ${isArchivingSql}`)
+      .query(`select pg_switch_wal() where ${isArchivingSql} or ${isNearSegmentEndSql}`)
       .then(() => undefined, describeRefusal)
       .finally(session.end);
   } catch (error) {

@@ -10,6 +10,7 @@ import type { Case } from '../../harness/suite/case.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { goneWal } from './gone.ts';
+import { idlePrimaryCases } from './idle-primary.ts';
 import { rejoins } from './interrupted.ts';
 import { judge } from './judge.ts';
 
@@ -71,7 +72,7 @@ const histories = Array.from({ length: historyCount }, (_, n): Case<Rig> => ({
 }));
 
 await runSuite<Case<Rig>>({
-  cases: [...histories, ...goneWal, ...rejoins.flatMap(listInterruptions)],
+  cases: [...histories, ...goneWal, ...idlePrimaryCases, ...rejoins.flatMap(listInterruptions)],
   labels: ['data-safety'],
   play: onServers({ prefix: '/var/tmp/cfr-', jobs: 2, open: (rig) => rig }),
   summary: () => `verdicts: ${JSON.stringify(tally)}`,
