@@ -99,7 +99,7 @@ async function admitsEncrypted(server: Server): Promise<void> {
     .commands(await look(context))
     .filter(({ summary }) => /empty directory|take a base backup/.test(summary));
   expectEqual(copy.length, 2, 'commands of a base backup');
-  for (const { run } of copy) await must(run);
+  for (const { run, input } of copy) await must(run, input);
   expectEqual(statSync(join(context.layout.building, 'PG_VERSION')).isFile(), true, 'a base backup');
   const { port } = context.spec.postgres;
   expectEqual(

@@ -70,7 +70,8 @@ async function playState(region: Monitored, state: ProvokedState): Promise<void>
   await untilGreen(region);
   await untilFits(
     'no alert remains',
-    () => evaluate('ALERTS'),
+    // This one stays for ten minutes after a failover, also that of an earlier case.
+    () => evaluate('ALERTS{alertname!="CfhaFailover"}'),
     (all) => all.length === 0,
   );
   expect(Math.max(...delays) <= limitTime(15), 'an alert fired more than 15 s after its duration');

@@ -291,7 +291,7 @@ const ofCluster: readonly ProvokedState[] = [
       cleanup,
       (region) => untilStatus(region, ({ problems }) => problems.some(({ code }) => code === 'FORMER_PRIMARY_LOCKED')),
     ],
-    undo: [sh('standby', 'cfha rejoin $primary --yes'), parameter('rejoin=rewind')],
+    undo: [sh('standby', 'cfha rejoin $primary --yes; cfha confirm-loss --yes'), parameter('rejoin=rewind')],
   },
 ];
 

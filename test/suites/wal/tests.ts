@@ -15,7 +15,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { readText } from '../../../lib/host/files/disk.ts';
-import { promote, sql, start, stop, tryStart, type Instance } from '../../harness/postgres/instance.ts';
+import { isUp, promote, sql, start, stop, tryStart, type Instance } from '../../harness/postgres/instance.ts';
 import { crash } from '../../harness/postgres/random-history.ts';
 import type { Case } from '../../harness/suite/case.ts';
 import { waitUntil } from '../../harness/waiting.ts';
@@ -262,18 +262,15 @@ const damaged: Case<Site> = {
     truncateSync(join(site.archive, last), 70_000);
     const recovery = await server(site, 'recovery', { name: '', folder: '', data: base, rig: site.rig });
     writeFileSync(join(recovery.data, 'recovery.signal'), '');
-    const recovered = await tryStart(recovery);
+    // The server may accept readers before it reaches that segment, and pg_ctl then reports a success.
+    await tryStart(recovery);
+    await waitUntil('the recovery has stopped', () => !isUp(recovery), 60);
     const asked = logOf(recovery);
     cpSync(whole, join(site.archive, last));
     execFileSync('chown', ['postgres:', join(site.archive, last)]);
     await start(recovery);
-    return [
-      ...unless(
-        !recovered && asked.includes(`${last} has 70000 bytes instead of the 1048576`),
-        `it continued: ${asked}`,
-      ),
-      ...unless((await rows(recovery)) === 4, 'rows are missing'),
-    ];
+    await waitUntil('the recovery has every row', async () => (await rows(recovery)) === 4, 60);
+    return unless(asked.includes(`${last} has 70000 bytes instead of the 1048576`), `it continued: ${asked}`);
   },
 };
 

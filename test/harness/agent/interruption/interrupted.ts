@@ -10,7 +10,7 @@ import { makeSide, type Rig, type Side } from '../side.ts';
 import type { InterruptedAction } from './actions.ts';
 import { call } from './interrupt.ts';
 
-type Ending = { readonly seen: Observation; readonly steps: readonly string[] };
+type Ending = { readonly seen: Observation; readonly steps: readonly string[]; readonly output: string };
 
 async function prepare(rig: Rig, one: InterruptedAction): Promise<Side> {
   const root = mkdtempSync(join(rig.root, `${one.action}-`));
@@ -32,17 +32,18 @@ async function ending(rig: Rig, one: InterruptedAction, killAt: number): Promise
     // The process may have ended before the signal came.
     if (last.exit === undefined) last = await call(side, options);
     await settle(side);
-    return { seen: await observe(side, last.exit, { writes: 0 }), steps };
+    return { seen: await observe(side, last.exit, { writes: 0 }), steps, output: last.output };
   } finally {
     await endServers(side);
   }
 }
 
-function compared(one: InterruptedAction, want: Observation, { seen, steps }: Ending): string[] {
+function compared(one: InterruptedAction, want: Observation, { seen, steps, output }: Ending): string[] {
   const says = `killed at "${steps.at(-1) ?? ''}"`;
-  return differences(steps.length, { says, upstream: want, ours: seen })
+  const found = differences(steps.length, { says, upstream: want, ours: seen })
     .filter(({ what }) => what !== 'writes' && one.free?.test(what) !== true)
     .map((d) => show(d).replace('upstream:', 'whole:   ').replace('ours:', 'again:'));
+  return found.length === 0 ? [] : [`${says}, the next call printed:\n${output}`, ...found];
 }
 
 /** Kills the action at each of its steps, or only at the one whose turn it is. */
