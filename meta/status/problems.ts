@@ -205,7 +205,8 @@ export const statusProblems = {
   },
   FENCE_DEVICE_FAILED: {
     text: 'a fence device does not answer, so a lost node cannot be fenced and nothing is promoted',
-    remedy: 'Find the cause in pacemaker.log and repair it, then run `pcs stonith cleanup DEVICE`.',
+    remedy:
+      'Find the cause in pacemaker.log and repair it. Then run `crm_resource --wait`, and `pcs stonith cleanup DEVICE`. A cleanup while Pacemaker starts the device can cause a failover.',
     alert: { seconds: 15, drill: 'block the address of the fence device' },
     diagnosis: 'fencing',
   },

@@ -60,6 +60,7 @@ async function measureAlert(name: string, evaluate: Evaluate, { say }: Monitored
 
 async function playState(region: Monitored, state: ProvokedState): Promise<void> {
   const evaluate = await startPrometheus(region);
+  const beganSeconds = Date.now() / 1000;
   for (const act of state.provoke) await act(region);
   await untilStatus(region, (status) => status.code === state.status[0] && hasCode(status, state.status[1]));
   const [, ...delays] = await Promise.all([
@@ -74,6 +75,8 @@ async function playState(region: Monitored, state: ProvokedState): Promise<void>
     () => evaluate('ALERTS{alertname!="CfhaFailover"}'),
     (all) => all.length === 0,
   );
+  const failovers = await evaluate(`cfha_failover_last_timestamp_seconds > ${beganSeconds}`);
+  expect(state.mayFailOver === true || failovers.length === 0, 'the region has failed over');
   expect(Math.max(...delays) <= limitTime(15), 'an alert fired more than 15 s after its duration');
 }
 

@@ -22,6 +22,7 @@ export type ProvokedState = Readonly<{
   diagnosis?: string;
   /** The node on which status and check run; by default the primary before the state. */
   on?: 'standby';
+  mayFailOver?: true;
   provoke: readonly Act[];
   undo: readonly Act[];
   level?: Level;
@@ -236,7 +237,7 @@ const ofCluster: readonly ProvokedState[] = [
     check: ['fencing', 2],
     alerts: ['ProblemFenceDeviceFailed'],
     provoke: [device('username', 'former')],
-    undo: [device('username', 'cfha'), cleanup],
+    undo: [device('username', 'cfha'), sh('primary', 'crm_resource --wait'), cleanup],
   },
   {
     name: 'a fencing has failed',
@@ -279,6 +280,7 @@ const ofCluster: readonly ProvokedState[] = [
     check: ['failover', 1],
     alerts: ['ProblemFormerPrimaryLocked'],
     on: 'standby',
+    mayFailOver: true,
     provoke: [
       ...refuseRewinds,
       (region) => region.must(region.primary, ['cfha', 'switchover', '--to', region.primary, '--yes']),
