@@ -227,7 +227,8 @@ export const faults: readonly Case[] = [
       );
       await pair.sh('db2', 'pkill -STOP -f walreceive[r]');
       await sleep(1000); // what the first site acknowledges now, the second never gets
-      await pair.sh('db1', `pkill -KILL -u postgres postgres; systemctl stop ${pair.service} || true`);
+      // An immediate shutdown, because the watch would start a killed server again.
+      await pair.sh('db1', `pkill -QUIT -o -x postgres; systemctl stop ${pair.service}; systemctl reset-failed`);
       await pair.sh('db2', 'pkill -CONT -f walreceive[r]');
       await untilServing(pair, 'db2');
       const fork = await sql('select pg_walfile_name(pg_current_wal_lsn())');

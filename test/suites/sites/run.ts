@@ -3,7 +3,7 @@
 // and ours side by side. Only compare, migration and upgrade run on a hand-made pair.
 import { buildEarlierReleaseOnce } from '../../harness/packages/upgrade.ts';
 import { built, layOut, nodeCount, pairOn, setUp, untilStandby, type Pair } from '../../harness/sites/pair.ts';
-import { isOutOfTime, playHere, playIn, say, Skip } from '../../harness/suite/case.ts';
+import { isOutOfTime, playHere, playIn, say } from '../../harness/suite/case.ts';
 import { casesOf } from '../../harness/suite/chain.ts';
 import { none, sum, type Counts } from '../../harness/suite/counts.ts';
 import type { Entry } from '../../harness/suite/entry.ts';
@@ -105,10 +105,15 @@ async function compare(pair: Pair): Promise<readonly string[]> {
   return wrongIn(all);
 }
 
-function playTests(pair: Pair, chosen: readonly SiteEntry[], options: Options): Promise<Counts> {
+/** Removes the pair, and makes a new one. */
+type MakePair = () => Promise<Pair>;
+
+/** A test that leaves the pair in an unknown state costs the next one a new pair. */
+async function playTests(makePair: MakePair, chosen: readonly SiteEntry[], options: Options): Promise<Counts> {
+  let pair = await makePair();
   let last: Row | undefined;
   const playTest = async (test: Case): Promise<readonly string[]> => {
-    if (last?.ended === false) throw new Skip('a test before it has left the pair in an unknown state');
+    if (last?.ended === false) pair = await makePair();
     await test.setting?.apply(pair);
     last = await play(pair, test);
     rows.push(last);
@@ -121,15 +126,14 @@ function playTests(pair: Pair, chosen: readonly SiteEntry[], options: Options): 
 
 type PairStage<C> = Readonly<{
   make: (testbed: Testbed) => Promise<Pair>;
-  play: (pair: Pair, chosen: readonly C[], options: Options) => Promise<Counts>;
+  play: (makePair: MakePair, chosen: readonly C[], options: Options) => Promise<Counts>;
 }>;
 
 async function playOnPair<C>(chosen: readonly C[], options: Options, stage: PairStage<C>): Promise<Counts> {
   if (chosen.length === 0 || isOutOfTime(options)) return none;
-  return withTestbed({ name: options.name ?? 'global', keep: options.keep }, async (testbed) => {
-    await testbed.down({ wipe: true });
-    return stage.play(await stage.make(testbed), chosen, options);
-  });
+  return withTestbed({ name: options.name ?? 'global', keep: options.keep }, (testbed) =>
+    stage.play(() => testbed.down({ wipe: true }).then(() => stage.make(testbed)), chosen, options),
+  );
 }
 
 const needsHandMadePair = ({ name }: Entry): boolean => /^(compare|migration):/.test(name);
@@ -150,7 +154,10 @@ await runSuite<SiteEntry>({
     const onBuiltPair = chosen.filter((one) => one.test !== undefined && !needsHandMadePair(one) && !isUpgrade(one));
     const fromBare = [...bootstrapCases, ...regionCases, ...workstationCases].filter(isChosen);
     return sum([
-      await playOnPair(walkCases.filter(isChosen), options, { make: bootBareHosts, play: playIn }),
+      await playOnPair(walkCases.filter(isChosen), options, {
+        make: bootBareHosts,
+        play: async (makePair, steps) => playIn(await makePair(), steps, options),
+      }),
       await playOnPair(chosen.filter(needsHandMadePair), options, {
         make: (testbed) => makePairByHand(testbed, { isCompared: isChosen(comparison) }),
         play: playTests,
