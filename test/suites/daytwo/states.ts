@@ -60,6 +60,10 @@ const route = (role: Role, verb: string, address: string): Act => sh(role, `ip r
 const repeatProof = (['primary', 'standby'] as const).map((role) => sh(role, 'systemctl restart cfha-watcher'));
 const disconnected = { status: [3, 'STANDBY_DISCONNECTED'], check: ['lag', 2] } as const;
 const refuseRewinds = [parameter('rejoin=manual'), untilGreen];
+const confirmLoss: readonly Act[] = [
+  (region) => untilStatus(region, ({ code, discarded }) => code === 0 && (discarded ?? []).length > 0),
+  sh('primary', 'cfha confirm-loss --yes'),
+];
 
 const ofServers: readonly ProvokedState[] = [
   {
@@ -272,7 +276,7 @@ const ofCluster: readonly ProvokedState[] = [
           (text) => text.includes('PROMOTED_BY_HAND'),
         ),
     ],
-    undo: [sh('standby', `runuser -u postgres -- ${bin}/pg_ctl -D ${data} stop`), resume],
+    undo: [sh('standby', `runuser -u postgres -- ${bin}/pg_ctl -D ${data} stop`), resume, ...confirmLoss],
   },
   {
     name: 'a diverged former primary is locked',
@@ -293,7 +297,7 @@ const ofCluster: readonly ProvokedState[] = [
       cleanup,
       (region) => untilStatus(region, ({ problems }) => problems.some(({ code }) => code === 'FORMER_PRIMARY_LOCKED')),
     ],
-    undo: [sh('standby', 'cfha rejoin $primary --yes; cfha confirm-loss --yes'), parameter('rejoin=rewind')],
+    undo: [sh('standby', 'cfha rejoin $primary --yes'), ...confirmLoss, parameter('rejoin=rewind')],
   },
 ];
 
