@@ -1,6 +1,6 @@
 // The problems of a region that follow from the state of its cluster. Pure.
 import { findRemedyWithoutPrimary } from '../advice/no-primary.ts';
-import { temporaryConstraintPattern } from '../configuration/constraints.ts';
+import { isTemporaryConstraint } from '../configuration/constraints.ts';
 import { act, actWithLoss, type Problem, type Remedy } from '../finding.ts';
 import type { Region } from '../region.ts';
 import { predictReactionToResume } from './pause-end.ts';
@@ -72,9 +72,7 @@ export function findProblemsOfNodes(region: Region): readonly Problem[] {
 
 export function findLeftConstraints(region: Region): readonly Problem[] {
   const bans = region.view.bans.filter(({ avoids }) => avoids).map(({ id }) => id);
-  const left = (region.cib?.constraints ?? [])
-    .map(({ id = '' }) => id)
-    .filter((id) => temporaryConstraintPattern.test(id));
+  const left = (region.cib?.constraints ?? []).filter(isTemporaryConstraint).map(({ id = '' }) => id);
   const ids = bans.length > 0 ? bans : left;
   const says = `location constraints ${bans.length > 0 ? 'ban PostgreSQL from nodes' : 'are left over'}: ${ids.join(', ')}`;
   const [first] = ids;

@@ -80,11 +80,9 @@ function judgeColocation(cib: CibFacts, names: readonly string[]): CheckVerdict 
       );
 }
 
-/**
- * Matches the IDs of constraints that `pcs resource move`, `pcs resource ban` or an interrupted `cfha` command has left
- * behind.
- */
-export const temporaryConstraintPattern = /^(cli-(ban|prefer|standby)-|cfha-)/;
+/** Whether `pcs resource move`, `pcs resource ban` or an interrupted `cfha` command has left a constraint behind. */
+export const isTemporaryConstraint = ({ constraint, id = '' }: Values): boolean =>
+  constraint === 'location' && /^(cli-(ban|prefer|standby)-|cfha-)/.test(id);
 
 export const constraintChecks: readonly CibCheck[] = [
   {
@@ -192,7 +190,7 @@ export const constraintChecks: readonly CibCheck[] = [
     says: 'no location constraint is left over from a move, a switchover or a rejoin',
     source: 'SUSE’s cluster checker Trento (constraints that a move leaves behind); docs/operate/switchover.md',
     judge: ({ cib }) => {
-      const found = cib.constraints.filter((one) => temporaryConstraintPattern.test(one['id'] ?? ''));
+      const found = cib.constraints.filter(isTemporaryConstraint);
       return failIfProblems(
         found.map((one) => `${one['id'] ?? ''}: ${describeConstraint(one)}`),
         'no such constraint',
@@ -213,7 +211,7 @@ export const constraintChecks: readonly CibCheck[] = [
         (one) =>
           one['constraint'] === 'location' &&
           listPostgresResourceIds(cib).includes(one['rsc'] ?? '') &&
-          !temporaryConstraintPattern.test(one['id'] ?? '') &&
+          !isTemporaryConstraint(one) &&
           (parseScore(one['score']) ?? 0) > stickiness,
       );
       return failIfProblems(preferences.map(describeConstraint), 'no such constraint');

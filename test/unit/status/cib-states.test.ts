@@ -1,6 +1,8 @@
 // States that the CIB alone shows. The suite health proves the alert of each code, and daytwo the way from a node to
 // Prometheus.
 import { expect, it } from '@jest/globals';
+import { requireTicketArgv } from '../../../lib/pacemaker/cib/site-role.ts';
+import { isTemporaryConstraint } from '../../../status/judge/configuration/constraints.ts';
 import { services } from '../../../status/present/check/services.ts';
 import { buildRegionState } from '../../../status/report/region-state.ts';
 import { diagnoseRegion } from '../../../diagnose/diagnosis.ts';
@@ -25,4 +27,11 @@ it.each([
   expect([state.status.not_writable, ...state.status.problems.map((one) => one.code)]).toContain(code);
   expect(services[service].measure(state).state).toBe(service === 'failover' ? 'warning' : 'critical');
   expect(JSON.stringify(diagnoseRegion(found, undefined, now))).toContain(`"${code}"`);
+});
+
+it('takes the ticket constraint of a site for no leftover', () => {
+  const ticket = `$&${requireTicketArgv('postgresql-clone', 'Promoted').at(-1)?.replace('--xml-text=', '') ?? ''}`;
+  const { cib } = facts({}, recorded.replace('<constraints>', ticket));
+  expect(cib.constraints.map(({ id }) => id)).toContain('cfha-site-ticket');
+  expect(cib.constraints.filter(isTemporaryConstraint)).toEqual([]);
 });

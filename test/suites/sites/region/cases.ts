@@ -5,7 +5,7 @@ import { built, statusOf, type Pair } from '../../../harness/sites/pair.ts';
 import { isRefused } from '../../../harness/sites/tell.ts';
 import type { Case } from '../../../harness/suite/case.ts';
 import type { Testbed } from '../../../harness/testbed/testbed.ts';
-import { expect, staysWhile, waitUntil } from '../../../harness/waiting.ts';
+import { expect, staysWhile, untilFits, waitUntil } from '../../../harness/waiting.ts';
 import { play } from '../play.ts';
 import { buildPair, firstNodes, listSecondNodes, locateRegionFile } from '../../../harness/sites/region-site.ts';
 import { warnOfRejoin } from '../../../../sites/rules/loss/rejoin-warning.ts';
@@ -38,8 +38,11 @@ async function untilHealthy(pair: Pair): Promise<void> {
 }
 
 async function untilRegionHealthy(pair: Pair, node: string): Promise<void> {
-  const isHealthy = async () => (await pair.on(node, ['cfha', 'status'])).code === 0;
-  await waitUntil(`the region of ${node} can fail over`, isHealthy, patienceSeconds);
+  await untilFits(
+    `the region of ${node} can fail over`,
+    () => pair.on(node, ['cfha', 'status']),
+    ({ code }) => code === 0,
+  );
 }
 
 type Story = Readonly<{ name: string; lossless: boolean; gap?: number }>;
