@@ -226,7 +226,9 @@ export const faults: readonly Case[] = [
         'alter system set wal_keep_size = 0; alter system set max_wal_size = 64; alter system set min_wal_size = 32; select pg_reload_conf();',
       );
       await pair.sh('db2', 'pkill -STOP -f walreceive[r]');
-      await sleep(1000); // what the first site acknowledges now, the second never gets
+      // More than the sockets hold, and less than failover.max_loss_mb: the second site never gets the end.
+      const unsent = "select pg_logical_emit_message(true, '', repeat('x', 12000000))";
+      await pair.sh('db1', `su -c "psql -XAtq" postgres <<'E'\n${unsent}\nE`);
       // An immediate shutdown, because the watch would start a killed server again.
       await pair.sh('db1', `pkill -QUIT -o -x postgres; systemctl stop ${pair.service}; systemctl reset-failed`);
       await pair.sh('db2', 'pkill -CONT -f walreceive[r]');
