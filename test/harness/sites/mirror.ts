@@ -26,7 +26,9 @@ export async function copyArchive(pair: Pair, to: SiteNode, folder: string): Pro
  * disk.
  */
 export async function clearArchiveFindings(pair: Pair): Promise<void> {
-  for (const node of sites) await pair.sh(node, `cfha sites prune; find ${archive} -type f -size +1M -delete`);
+  // A file that the archiver is writing stays, or the archiver would report a failure.
+  const removeWal = `find ${archive} -type f -size +1M -not -name '.*.cfha-new' -delete`;
+  for (const node of sites) await pair.sh(node, `cfha sites prune; ${removeWal}`);
   for (const node of sites) await copyArchive(pair, node, mirror);
   for (const node of sites) await cfha(pair, node, 'archive');
 }
