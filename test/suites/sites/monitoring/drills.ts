@@ -4,6 +4,8 @@ import {
   built,
   gtm,
   clientPassfile,
+  put,
+  trust,
   untilServing,
   untilStandby,
   type Pair,
@@ -12,6 +14,7 @@ import {
 import { switchAddress } from '../../../harness/testbed/layout.ts';
 import { machinesOf } from '../../../harness/testbed/vcenter/inventory.ts';
 import { expect } from '../../../harness/waiting.ts';
+import { formatConfigCopy } from '../bootstrap/built-pair.ts';
 import type { Case } from '../cases.ts';
 import { nothingLeft } from '../verified.ts';
 import { writeAdminConfig, writeAdminFile } from './status.ts';
@@ -109,10 +112,16 @@ export const drillCases: readonly Case[] = [
     manualSteps: 'done by verify',
     play: async (pair) => {
       const command = ['db2', 'cfha', 'sites', 'verify', '--only', 'gate,line,power'] as const;
-      const { output } = await verify(pair, command, [
-        1,
-        'gate held, line not played, fence not played, power not played',
-      ]);
+      const { code, stderr } = await pair.on('db2', [...command.slice(1), '--yes']);
+      expect(code === 2 && stderr.includes('drills need root on db1'), `with the key of site_login: ${code} ${stderr}`);
+      await trust(pair, ['db2']);
+      const path = '/root/global.yaml';
+      put(pair, { node: 'db2', path, text: await formatConfigCopy(pair) });
+      const { output } = await verify(
+        pair,
+        [...command, '--config', path],
+        [1, 'gate held, line not played, fence not played, power not played'],
+      );
       expect(output.includes('run cfha on a third host'), 'the report names the remedy');
     },
   },
