@@ -7,6 +7,7 @@ import { asPathOwner } from '../../lib/host/files/as-owner.ts';
 import type { StepOutcome, NamedStep } from './outcome.ts';
 import { removeStartedRewind, writeStartedRewind } from '../records/rewind.ts';
 import type { ActionContext } from '../context.ts';
+import { isServerAlive } from '../look/files.ts';
 import { resumeArchiving } from './rewind/unarchived-wal.ts';
 import { makeStatsDirectory, runDirectory } from './stats-directory.ts';
 import { describeStep, type AgentFileName } from '../steps.ts';
@@ -71,6 +72,8 @@ function writeStepFile({ file, content }: NamedStep<'write file'>, context: Acti
 
 function removeStepFile({ file }: NamedStep<'remove file'>, context: ActionContext): void {
   if (file === 'rejoin') return removeStartedRewind(context.call);
+  // The pg_ctl of a killed action may have started the server since the last look.
+  if (file === 'postmaster.pid' && isServerAlive(context)) return;
   const path = buildAgentFilePath(file, context);
   asPathOwner(path, context.user, () => {
     deleteFile(path);

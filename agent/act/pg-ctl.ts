@@ -62,13 +62,14 @@ function buildRecoverySourceOptions({ withoutArchive, isolated }: NamedStep<'sta
 
 /**
  * Starts PostgreSQL with pg_ctl. Before that, removes the sockets and renames the timeline history files that would
- * prevent the start.
+ * prevent the start. A server that has come up since the last look is left to the next one.
  */
 export async function startServer(
   step: NamedStep<'start server'>,
   context: ActionContext,
   memory: RecoveryMemory,
 ): Promise<StepOutcome> {
+  if (isServerAlive(context)) return {};
   const options = buildStartOptions(step, context);
   const renamed = await renameForeignHistoryFiles(context);
   const env = step.askingPrimary === true ? await buildRestoreCommandEnvironment(context) : {};
@@ -85,7 +86,6 @@ export async function startServer(
 
 /** The packages of EL and PGDG have a second socket in /tmp. */
 function removeStaleSockets(context: ActionContext): void {
-  if (isServerAlive(context)) return;
   const { socketdir, pgdata: data, pgport: port } = context.call.parameters;
   for (const directory of [socketdir, runDirectory, '/tmp'].filter(Boolean))
     asServiceUser(context.user, () => removeStaleSocket(directory, { data, port }));

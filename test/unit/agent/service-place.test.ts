@@ -1,8 +1,10 @@
 // Actions run as root in directories of the service user, who may have put unexpected files there.
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import {
   chownSync,
+  copyFileSync,
   existsSync,
   lstatSync,
   mkdirSync,
@@ -16,6 +18,7 @@ import {
 import { join } from 'node:path';
 import { changeIncludeLines } from '../../../agent/act/configuration.ts';
 import { executeFileStep } from '../../../agent/act/files.ts';
+import { startServer } from '../../../agent/act/pg-ctl.ts';
 import { migrateLegacyRewindRecord } from '../../../agent/records/earlier-rewind.ts';
 import { readServerFiles } from '../../../agent/look/files.ts';
 import { buildPreservedWalPath } from '../../../agent/look/rejoin-facts.ts';
@@ -259,4 +262,23 @@ describe('the mark of an earlier version in tmpdir', () => {
     renameSync(join(place, 'moved'), join(place, 'tmp'));
     expect(findOtherTmpdirOwner(aSite({ tmpdir: join(place, 'link') }, 'other'))).toMatchObject({ owner: 'pg' });
   });
+});
+
+it('the start of a killed action has left a server: its postmaster.pid stays, and it gets no twin', async () => {
+  const [data, program] = [join(place, 'data'), join(place, 'postgres')];
+  const site = aSite({ pgctl: join(place, 'pg_ctl') });
+  mkdirSync(data);
+  copyFileSync('/bin/cat', program);
+  const postmaster = spawn(program, { cwd: theirs(data), uid: serviceUser.uid, gid: serviceUser.gid });
+  const pidFile = join(data, 'postmaster.pid');
+  const removal = { do: 'remove file', file: 'postmaster.pid' } as const;
+  await once(postmaster, 'spawn');
+  writeFileSync(pidFile, `${postmaster.pid}\n`);
+  change(removal, site);
+  expect(existsSync(pidFile)).toBe(true);
+  expect(await startServer({ do: 'start server' }, site, {})).toEqual({});
+  postmaster.stdin.end();
+  await once(postmaster, 'exit');
+  change(removal, site);
+  expect(existsSync(pidFile)).toBe(false);
 });
