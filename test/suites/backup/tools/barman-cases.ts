@@ -47,7 +47,7 @@ async function findCutFile(world: World): Promise<void> {
   asPostgres('barman', '--quiet', 'archive-wal', 'dc1');
   await expectJob(world, primary, { run: 'backup check', says: /have no damage/ });
   truncateSync(findFile(`${locateStore(world)}/**/${name}`), 100);
-  // Barman returns the part that it could decompress, or fails, depending on its release.
+  // Either cfha finds the segment damaged, or Barman itself fails to decompress it.
   const says = new RegExp(`${name}.* (damaged|cannot be read: .*unexpected end of file)`);
   await expectJob(world, primary, { run: 'backup check', code: 3, says });
   await expectJob(world, primary, { run: `backup restore --to latest --into ${addServer(world).data}`, code: 1, says });

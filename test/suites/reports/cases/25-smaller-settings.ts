@@ -16,7 +16,7 @@ async function raiseOn({ stage, sh, sql }: Region, node: string): Promise<void> 
   await pcs('false');
 }
 
-const pauses = 'select pg_get_wal_replay_pause_state()';
+const readLimit = "select current_setting('max_connections'), pg_get_wal_replay_pause_state()";
 
 export const cases: readonly TestbedCase[] = [
   {
@@ -27,10 +27,12 @@ export const cases: readonly TestbedCase[] = [
     play: async ({ region }) => {
       const { stage, primary, standby } = region;
       await raiseOn(region, primary);
-      const replays = async () => (await region.sql(standby, pauses).catch(() => '')) === 'not paused';
+      const replays = async () => (await region.sql(standby, readLimit).catch(() => '')) === '333|not paused';
       // The standby's next monitor restarts it with the primary's limits.
       await waitUntil(`replay on ${standby} continues`, replays, 90);
-      await region.untilStreaming(60);
+      // The primary may have recorded the restarting standby as disconnected.
+      const isReady = async () => /Failover works: +yes/.test((await region.cfha(standby, 'status')).text);
+      await waitUntil('the status promises a failover', isReady, 120);
       const report = await region.whileWriting(async () => {
         await stage.testbed.power('off', primary);
         await region.untilPrimary(standby, 90);
