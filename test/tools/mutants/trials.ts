@@ -1,6 +1,7 @@
 // Processes that try mutants: one that tries many, and a new one for a mutant that changes what is computed at its
 // start.
 import { execFileSync, fork, type ChildProcess } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../../harness/checkout.ts';
 import type { NumberedMutant } from './switches.ts';
@@ -22,10 +23,15 @@ const jest = [
   ...folders,
 ] as const;
 
-/** Returns the unit tests that import one of the files, directly or not. */
+/** The mocks and timers of the object `jest` exist only under Jest's own runner. */
+const usesJestObject = (test: string): boolean =>
+  /\bjest\b[^}]*\} from '@jest\/globals'/.test(readFileSync(test, 'utf8'));
+
+/** Returns the unit tests that import one of the files, directly or not, and that test-list.ts can run. */
 export function relatedTests(files: readonly string[]): readonly string[] {
   const args = [...jest, '--listTests', '--findRelatedTests', ...files];
-  return execFileSync(process.execPath, args, { cwd: root, encoding: 'utf8' }).split('\n').filter(Boolean);
+  const tests = execFileSync(process.execPath, args, { cwd: root, encoding: 'utf8' }).split('\n');
+  return tests.filter((test) => test !== '' && !usesJestObject(test));
 }
 
 /** Returns the answer of a process; undefined: it has ended, or is silent. */
