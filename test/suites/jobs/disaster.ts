@@ -152,7 +152,7 @@ export const disasterCase: RegionCase = {
       const attached = { archive: await make('archive'), own: await make('own') };
       await replaceServers(plain, disks, attached);
       const stage = withFile(plain, {});
-      await expectOutput(stage, 0, /take the first backup/);
+      await expectOutput(stage, 0, /ensure that the region has a backup$/m);
       const primary = await untilPrimary(stage);
       await fillDatabase(stage, primary);
       await proveInService(stage, primary);
