@@ -231,6 +231,11 @@ it.each([
   expect(record(faults[name] ?? { cib: inCib[name.toUpperCase()] }).report.todo).toContain(advice);
 });
 
+it('says no, and not unsure, if the loss of a node would end the quorum', () => {
+  const { report } = record({ facts: { votes: readVotes('device-silent') } });
+  expect(report.failover[0]).toMatch(/^no: .* would end the quorum/);
+});
+
 const losses: Readonly<Record<string, Entry>> = { missing: {}, failed: { failure: 'EIO' }, unreadable: { value: 'x' } };
 const measured = [...writingConditions, ...lossConditions, ...failoverConditions].flatMap(({ topic, of }) =>
   topic === undefined
