@@ -79,7 +79,11 @@ async function removePackage(stage: Stage, { buildPackages }: Context): Promise<
 
 /** firewalld's package restarts it in each update. */
 async function operateServices(stage: Stage): Promise<void> {
-  const verbs = ['stop', 'start', 'restart', 'reload'].map((verb) => `systemctl ${verb} firewalld`);
+  // `systemctl reload` sends a signal, which ends a firewalld that is still starting.
+  const verbs = [
+    ...['stop', 'start', 'restart'].map((verb) => `systemctl ${verb} firewalld`),
+    'firewall-cmd -q --reload',
+  ];
   await whileUndisturbed(stage, 'firewalld and the journal are restarted', async () => {
     for (const node of stage.nodes)
       await shell(stage, node, [...verbs, 'systemctl restart systemd-journald'].join('; '));
