@@ -2,9 +2,10 @@
 import { bloatSql, invalidSql } from '../../harness/postgres/bloat.ts';
 import { applyRegionFile, untilPrimary } from '../../harness/region/kinds/jobs.ts';
 import { sqlOn } from '../../harness/region/several.ts';
+import { untilHealthy } from '../../harness/region/stage.ts';
 import { waitForPrimary } from '../../harness/region/until.ts';
 import type { RegionCase } from '../../harness/suite/on-testbed.ts';
-import { waitUntil } from '../../harness/waiting.ts';
+import { untilFits, waitUntil } from '../../harness/waiting.ts';
 
 export const plugCase: RegionCase = {
   level: 'full',
@@ -33,6 +34,11 @@ export const plugCase: RegionCase = {
     stage.say(
       `     no invalid index ${((performance.now() - beganMs) / 1000).toFixed(0)} s after the plug (goal 60 s)`,
     );
+    await untilHealthy(stage, 180);
+    // The task may have caused the crash, so only an administrator repeats it.
+    const readStatus = () => stage.on(standby, ['cfha', 'status']);
+    await untilFits('the status names the table', readStatus, ({ stdout }) => stdout.includes('TABLE_SKIPPED'));
+    await stage.must(standby, ['cfha', 'maintain-tables']);
     await until('the index is rebuilt', "pg_indexes_size('queue') < 100000");
   },
 };
