@@ -58,11 +58,15 @@ describe('the stretch of WAL that has to be the same', () => {
 });
 
 it.each([
-  ['is left out if the primary has all that is written', 2, 0x3400000n, 0x3400800n, 0x3400000n],
-  ['stays if the primary has flushed it', 2, 0x3200000n, 0x3300000n, 0x3300000n],
-  ['stays if the primary lacks written WAL', 2, 0x3400008n, 0x3400800n, 0x3400800n],
-  ['stays if the primary has another timeline', 1, 0x3000100n, 0x3400800n, 0x3400800n],
-])('the WAL that rewound data need %s', (_, timeline, written, end, expected) => {
+  [
+    'is left out if the primary has all that is written',
+    { timeline: 2, written: 0x3400000n, end: 0x3400800n },
+    0x3400000n,
+  ],
+  ['stays if the primary has flushed it', { timeline: 2, written: 0x3200000n, end: 0x3300000n }, 0x3300000n],
+  ['stays if the primary lacks written WAL', { timeline: 2, written: 0x3400008n, end: 0x3400800n }, 0x3400800n],
+  ['stays if the primary has another timeline', { timeline: 1, written: 0x3000100n, end: 0x3400800n }, 0x3400800n],
+])('the WAL that rewound data need %s', (_, { timeline, written, end }, expected) => {
   const local = { systemId, timeline, end, ancestors: ancestors.slice(0, timeline - 1) };
   expect(omitUnflushedWal({ local, other: primary }, written).local.end).toBe(expected);
 });
