@@ -1,7 +1,6 @@
 // Defines the files and the description of cfha's .deb and .rpm packages, and the check that runs before a package is
 // removed.
-import { agentAliasPath, agentPath, executablePath } from '../region/inventory/paths.ts';
-import { savedCibFile } from '../lib/pacemaker/cib/file.ts';
+import { agentAliasPath, agentPath, executablePath, savedCibFile } from '../region/inventory/paths.ts';
 
 export type PackageKind = 'deb' | 'rpm';
 

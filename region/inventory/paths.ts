@@ -5,6 +5,7 @@ import { listFenceDevices, listFenceSecretPaths } from './fence-devices.ts';
 import type { RegionSpec } from '../file/schema.ts';
 import { monitoringFile } from '../../lib/pacemaker/status-record.ts';
 
+export { savedCibFile } from '../../lib/pacemaker/cib/file.ts';
 export { compressionRecordFile } from '../../meta/wal/archive.ts';
 
 /** The paths that depend on the node's distribution. node-layout.ts finds them. */

@@ -78,8 +78,8 @@ export function removeEmptyTimelines(lineage: TimelineHistory): TimelineHistory 
 
 /**
  * Returns the histories of data that were just rewound or cloned, without the WAL that they need but do not have yet.
- * pg_rewind makes them need all that the primary has inserted, and an idle primary reports that only when it has flushed
- * it, up to 15 s later. `written`: the end of the WAL in pg_wal.
+ * pg_rewind makes them need all that the primary has inserted, and an idle primary reports that only when it has
+ * flushed it, up to 15 s later. `written`: the end of the WAL in pg_wal.
  */
 export function omitUnflushedWal({ local, other }: HistoriesToCompare, written: Lsn): HistoriesToCompare {
   if (!('answers' in other) || other.answers.timeline !== local.timeline) return { local, other };

@@ -26,17 +26,17 @@ export const archiveStallSql = `(select extract(epoch from now() - oldest)::int
 const switchWaitMs = 20;
 
 /**
- * SQL for whether the WAL has reached the last eighth of its segment. The former timeline may then end in a record whose
- * rest was never written to the next segment, as after a full disk. A server that has the start of that record asks for
- * the next segment, and does not stream before the primary has begun it (WaitForWALToBecomeAvailable in xlogrecovery.c).
+ * SQL for whether the WAL has reached the last eighth of its segment. The former timeline may then end in a record
+ * whose rest was never written to the next segment, as after a full disk. A server that has the start of that record
+ * asks for the next segment, and does not stream before the primary has started it (WaitForWALToBecomeAvailable).
  */
 const isNearSegmentEndSql = `((pg_walfile_name_offset(pg_current_wal_insert_lsn())).file_offset
  > (select setting::int / 8 * 7 from pg_settings where name = 'wal_segment_size'))`;
 
 /**
- * Ends the current segment of a server that has just been promoted, if it archives or the segment is nearly full. Until
- * that segment is archived, no restore can reach the new timeline, or the last commits before it. Returns why the server
- * was not reached or has refused; never throws.
+ * Ends the current segment of a server that has just been promoted, if it archives or the segment is nearly full.
+ * Until that segment is archived, no restore can reach the new timeline, or the last commits before it. Returns why the
+ * server was not reached or has refused; never throws.
  */
 export async function switchFirstSegment(target: ConnectionTarget): Promise<string | undefined> {
   try {
