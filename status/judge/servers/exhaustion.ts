@@ -56,7 +56,7 @@ export function findSkippedTables(servers: Servers): readonly Warning[] {
     const others = isHalted(skipped.filter(({ work }) => work === table.work)) ? '; no further table is tried' : '';
     const retry =
       table.work === 'maintenance'
-        ? 'cfha maintain-tables'
+        ? 'systemctl stop cfha-maintenance; cfha maintain-tables; systemctl start cfha-maintenance'
         : `in the database ${table.database}: ${table.command} ${table.name}`;
     return {
       code: 'TABLE_SKIPPED',

@@ -4,7 +4,9 @@ import { applyRegionFile, untilPrimary } from '../../harness/region/kinds/jobs.t
 import { sqlOn } from '../../harness/region/several.ts';
 import { untilHealthy } from '../../harness/region/stage.ts';
 import { waitForPrimary } from '../../harness/region/until.ts';
+import { shell } from '../../harness/region/words.ts';
 import type { RegionCase } from '../../harness/suite/on-testbed.ts';
+import type { Outcome } from '../../harness/testbed/testbed.ts';
 import { untilFits, waitUntil } from '../../harness/waiting.ts';
 
 export const plugCase: RegionCase = {
@@ -37,8 +39,9 @@ export const plugCase: RegionCase = {
     await untilHealthy(stage, 180);
     // The task may have caused the crash, so only an administrator repeats it.
     const readStatus = () => stage.on(standby, ['cfha', 'status']);
-    await untilFits('the status names the table', readStatus, ({ stdout }) => stdout.includes('TABLE_SKIPPED'));
-    await stage.must(standby, ['cfha', 'maintain-tables']);
+    const findAdvice = ({ stdout }: Outcome) => /; then (.*cfha maintain-tables[^,\n]*)/.exec(stdout)?.[1];
+    const status = await untilFits('the status advises a retry', readStatus, (one) => findAdvice(one) !== undefined);
+    await shell(stage, standby, findAdvice(status) ?? '');
     await until('the index is rebuilt', "pg_indexes_size('queue') < 100000");
   },
 };
