@@ -32,6 +32,7 @@ async function startGlobalServer(stage: Stage, node: string): Promise<void> {
   const { programs, home } = stage.paths;
   const script = `cd /; runuser -u postgres -- ${programs}/initdb -D ${home}/global --no-sync -E UTF8 -A trust
 echo 'host all all all scram-sha-256' >>${home}/global/pg_hba.conf
+if systemctl --quiet is-active firewalld; then firewall-cmd -q --add-port=${port}/tcp; fi
 systemd-run --uid=postgres --service-type=forking ${programs}/pg_ctl start -D ${home}/global -o '-h ${addressOf(node)} -p ${port}'`;
   await shell(stage, node, script);
   const password = `alter role postgres password '${stage.region.passwords.cloudforms.secret}'`;
