@@ -82,7 +82,7 @@ export type Step =
    * Repeats the request to promote, which a restart would lose, and waits briefly. A failure does not fail the action.
    */
   | { readonly do: 'continue promotion' }
-  /** Ends the first segment of a new timeline, if an archive or a standby needs that. A failure does not fail the action. */
+  /** Ends the first segment of a new timeline for an archive or a standby. A failure does not fail the action. */
   | { readonly do: 'archive first segment' }
   /**
    * Waits briefly for the recovery of the promoted node. Unlike `wait`, this step prolongs the time limit of the
