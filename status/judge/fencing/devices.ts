@@ -46,7 +46,8 @@ function findDefects({ id, executors, obstacle }: FenceStep, question: Question)
       code: 'FENCE_DEVICE_FAILED',
       answer: 'no',
       says,
-      todo: act(`when the fence device is repaired: pcs stonith cleanup ${id}`),
+      // A cleanup while Pacemaker starts the device can fail all resources of the node.
+      todo: act(`when the fence device is repaired: crm_resource --wait; then pcs stonith cleanup ${id}`),
     },
     ...tested,
   ];

@@ -193,7 +193,7 @@ export const fencingChecks: readonly RegionCheck[] = [
         cib.view.devices.filter(({ failed }) => failed).map(({ id }) => `${id} has failed`),
         'no device has failed',
       ),
-    remedy: 'read the log of the device; then pcs stonith cleanup DEVICE',
+    remedy: 'repair what the log of the device names; then crm_resource --wait, and pcs stonith cleanup DEVICE',
   },
   {
     code: 'FENCING_ANSWERS',
