@@ -9,6 +9,7 @@ import { planRemoval } from '../../../update/lifecycle/removal/plan.ts';
 import { callsCfha } from '../../../update/lifecycle/removal/settings.ts';
 import { listUnitFiles } from '../../../update/lifecycle/removal/units.ts';
 import { planShutdown } from '../../../update/lifecycle/stop.ts';
+import { findSilentNodes } from '../../../update/lifecycle/survey.ts';
 import { aSpec } from '../bootstrap/pretend-hosts.ts';
 import { aNodeView, aView } from '../roles/pretend-view.ts';
 
@@ -42,6 +43,12 @@ it('stops no region in the middle of a change of its nodes', async () => {
   const view = aView({ bans: [{ id: 'cfha-node-change-db2', node: 'db2', avoids: true, bans: true }] });
   const cib = parseCib('<cib><configuration/></cib>');
   await expect(planShutdown(region, { on: 'db1', cib, isLive: true, view })).rejects.toThrow('adding or removing db2');
+});
+
+it('names the nodes that do not answer, each with the last line of its error', async () => {
+  const refusal = { code: 255, stdout: '', stderr: 'Warning: a banner\nssh: No route to host\n' };
+  const run = (node: string) => Promise.resolve(node === 'db2' ? refusal : { code: 0, stdout: '', stderr: '' });
+  expect(await findSilentNodes({ names: ['db1', 'db2'], run })).toEqual(new Map([['db2', 'ssh: No route to host']]));
 });
 
 describe('cfha start', () => {
