@@ -1,5 +1,5 @@
 // One real server that the goals of cfha bootstrap create and change, and its clients.
-import { chownSync, mkdirSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { reachGoals, type GoalLoopOutcome, type SideEffects } from '../../../bootstrap/apply/goal-loop.ts';
 import { buildRegionContext, type RegionContext } from '../../../bootstrap/context.ts';
@@ -18,6 +18,7 @@ import { localExec } from '../../../lib/host/processes/local.ts';
 import { selectDialect } from '../../../lib/pacemaker/dialect.ts';
 import { aSurvey, passwords } from '../../unit/bootstrap/pretend-hosts.ts';
 import type { Rig } from '../agent/side.ts';
+import { makeRoot } from '../postgres/instance.ts';
 import { recordedRegion } from '../region/kinds/recorded.ts';
 import { buildLookRequest } from '../../../bootstrap/look/look-request.ts';
 import { lookCall } from '../../../bootstrap/look/host/call.ts';
@@ -27,9 +28,7 @@ import { parseLook } from './look.ts';
 export type Server = Readonly<{ root: string; port: number; bindir: string }>;
 
 export function makeServer(rig: Rig, n: number): Server {
-  const root = join(rig.root, `access${String(n)}`);
-  mkdirSync(root);
-  chownSync(root, rig.owner.uid, rig.owner.gid);
+  const root = makeRoot(rig, `access${String(n)}`);
   return { root, port: 6500 + n, bindir: rig.programs };
 }
 

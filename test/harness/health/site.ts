@@ -1,11 +1,11 @@
 // Servers with cfha serve beside them, asked as a traffic manager asks.
 import { spawn, type ChildProcess } from 'node:child_process';
-import { chownSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { get } from 'node:http';
 import { join } from 'node:path';
 import { ourAgent } from '../agent/programs.ts';
 import type { Rig } from '../agent/side.ts';
-import { copied, follow, port, postgres, start, stop, type Instance } from '../postgres/instance.ts';
+import { copied, follow, port, postgres, start, stop, type Instance, makeRoot } from '../postgres/instance.ts';
 import { becomesTrue, waitUntil } from '../waiting.ts';
 
 export type Served = { readonly instance: Instance; readonly port: number; serve: ChildProcess };
@@ -21,9 +21,7 @@ let nextPort = 18_000;
 export const freePort = (): number => nextPort++;
 
 export function makeSite(rig: Rig, name: string): Site {
-  const root = join(rig.root, name);
-  mkdirSync(root);
-  chownSync(root, rig.owner.uid, rig.owner.gid);
+  const root = makeRoot(rig, name);
   return { rig, root, all: [], others: [] };
 }
 

@@ -1,6 +1,6 @@
 // Cheap servers: one data directory is initialised in a run and copied, with WAL files of 1 MB.
 import { execFile, execFileSync } from 'node:child_process';
-import { appendFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, chownSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import pg from 'pg';
@@ -42,6 +42,14 @@ full_page_writes = on
 max_wal_size = 16MB
 recovery_target_timeline = 'latest'
 `;
+
+/** A new folder of the service user, for the servers of one case. */
+export function makeRoot(rig: Rig, name: string): string {
+  const root = join(rig.root, name);
+  mkdirSync(root);
+  chownSync(root, rig.owner.uid, rig.owner.gid);
+  return root;
+}
 
 /** A copy of a data directory: the base's, or that of an instance as it is on disk at this moment. */
 export async function copied(rig: Rig, name: string, from: { data: string; root: string }): Promise<Instance> {
@@ -86,6 +94,9 @@ export function follow(instance: Instance, primary: Instance): void {
   writeFileSync(file, `${others}primary_conninfo = 'host=${primary.folder} user=postgres'\n`);
   writeFileSync(join(instance.data, 'standby.signal'), '');
 }
+
+export const rewind = ({ rig, data }: Instance, primary: Instance): Promise<string> =>
+  must(rig, ['pg_rewind', '-N', '-D', data, `--source-server=host=${primary.folder} user=postgres`]);
 
 export async function promote({ rig, data }: Instance): Promise<boolean> {
   return (await postgres(rig, ['pg_ctl', '-D', data, '-w', '-t', '30', 'promote'])).code === 0;

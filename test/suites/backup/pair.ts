@@ -18,7 +18,7 @@ import {
   untilTrue,
   type World,
 } from '../../harness/backup/servers.ts';
-import { follow, must, promote, sql, stop, type Instance } from '../../harness/postgres/instance.ts';
+import { follow, must, promote, sql, stop, type Instance, rewind } from '../../harness/postgres/instance.ts';
 import { say, type Case } from '../../harness/suite/case.ts';
 import { expect } from '../../harness/waiting.ts';
 import { addRow, expectRestore, type Point } from '../../harness/backup/points.ts';
@@ -201,13 +201,7 @@ async function restoreWithoutMirror(world: World): Promise<void> {
 async function rewindAndFollow(world: World, standby: Site, primary: Site): Promise<void> {
   await stop(standby, 'fast');
   await sql(primary, 'checkpoint');
-  await must(world.rig, [
-    'pg_rewind',
-    '-N',
-    '-D',
-    standby.data,
-    `--source-server=host=${primary.folder} user=postgres`,
-  ]);
+  await rewind(standby, primary);
   await startFollowing(world, standby, primary);
 }
 

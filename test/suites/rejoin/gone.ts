@@ -1,6 +1,6 @@
 // Whether the primary still has the WAL that a standby would ask for first: our word against what the standby then
 // does.
-import { chownSync, mkdirSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeComparedServers, gatherDivergenceEvidence } from '../../../agent/look/divergence.ts';
 import type { Rig } from '../../harness/agent/side.ts';
@@ -14,6 +14,7 @@ import {
   stop,
   untilTrue,
   type Instance,
+  makeRoot,
 } from '../../harness/postgres/instance.ts';
 import { crash } from '../../harness/postgres/random-history.ts';
 import type { Case } from '../../harness/suite/case.ts';
@@ -74,9 +75,7 @@ export const goneWal: readonly Case<Rig>[] = cases.map((one, n) => ({
   name: `a standby that ${one.runs ? 'runs' : 'is stopped'}, whose WAL ends ${one.ends} a file, and the next is ${one.removed ? 'gone' : 'there'}`,
   level: 'full',
   play: async (rig) => {
-    const root = join(rig.root, `g${n}`);
-    mkdirSync(root);
-    chownSync(root, rig.owner.uid, rig.owner.gid);
+    const root = makeRoot(rig, `g${n}`);
     try {
       return await problemsOf(rig, root, one);
     } finally {

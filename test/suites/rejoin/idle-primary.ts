@@ -1,5 +1,5 @@
 // A former primary returns to a primary that writes almost nothing, so that no later WAL hides a gap.
-import { chownSync, mkdirSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeComparedServers, gatherDivergenceEvidence } from '../../../agent/look/divergence.ts';
 import { switchFirstSegment } from '../../../lib/postgres/server/archiver.ts';
@@ -9,7 +9,6 @@ import {
   follow,
   isUp,
   loginAt,
-  must,
   promote,
   readValue,
   sql,
@@ -17,6 +16,8 @@ import {
   stop,
   tryStart,
   type Instance,
+  makeRoot,
+  rewind,
 } from '../../harness/postgres/instance.ts';
 import { crash } from '../../harness/postgres/random-history.ts';
 import type { Case } from '../../harness/suite/case.ts';
@@ -31,9 +32,7 @@ function defineCase(name: string, play: (former: Instance, succeed: Succeed) => 
     name,
     level: 'release',
     play: async (rig) => {
-      const root = join(rig.root, play.name);
-      mkdirSync(root);
-      chownSync(root, rig.owner.uid, rig.owner.gid);
+      const root = makeRoot(rig, play.name);
       const former = await copied(rig, 'former', { data: rig.base, root });
       const instances = [former];
       const succeed: Succeed = async () => {
@@ -91,13 +90,7 @@ async function rewindToUnflushedWal(former: Instance, succeed: Succeed): Promise
   await sql(primary, 'checkpoint');
   const trickle = "do $$ begin loop perform pg_logical_emit_message(true, '', ''), pg_sleep(0.05); end loop; end $$";
   const writing = sql(primary, trickle).catch((error: unknown) => error);
-  await must(former.rig, [
-    'pg_rewind',
-    '-N',
-    '-D',
-    former.data,
-    `--source-server=host=${primary.folder} user=postgres`,
-  ]);
+  await rewind(former, primary);
   const evidence = await gatherDivergenceEvidence(describeComparedServers(whereOf(former, primary)));
   await crash(primary);
   await writing;

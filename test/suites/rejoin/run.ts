@@ -1,10 +1,9 @@
 // The evidence about a former primary against PostgreSQL's own word, on random histories of real servers; rejoining,
 // killed at every step.
-import { chownSync, mkdirSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { rmSync } from 'node:fs';
 import { listInterruptions } from '../../harness/agent/interruption/interrupted.ts';
 import type { Rig } from '../../harness/agent/side.ts';
-import { isUp, promote, sql, stop, tryStart, type Instance } from '../../harness/postgres/instance.ts';
+import { isUp, promote, sql, stop, tryStart, type Instance, makeRoot } from '../../harness/postgres/instance.ts';
 import { crash, play, type World } from '../../harness/postgres/random-history.ts';
 import type { Case } from '../../harness/suite/case.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
@@ -50,9 +49,7 @@ async function somePrimary({ instances }: World): Promise<Instance | undefined> 
 }
 
 async function playHistory(rig: Rig, seed: number): Promise<string[]> {
-  const root = join(rig.root, `h${seed}`);
-  mkdirSync(root);
-  chownSync(root, rig.owner.uid, rig.owner.gid);
+  const root = makeRoot(rig, `h${seed}`);
   const world = await play(rig, root, seed);
   try {
     const problems = await conclude(world);

@@ -19,17 +19,17 @@ type Report = Readonly<{
   changed: readonly string[] | null;
 }>;
 
-/** Gives the traffic manager's host a copy of global.yaml, and returns its path. */
-export async function copyConfigToWitness(pair: Pair): Promise<string> {
+/** Gives a host a copy of global.yaml, and returns its path. */
+export async function copyConfig(pair: Pair, node: string = gtm): Promise<string> {
   const path = '/root/global.yaml';
-  put(pair, { node: gtm, path, text: await formatConfigCopy(pair) });
+  put(pair, { node, path, text: await formatConfigCopy(pair) });
   return path;
 }
 
 async function verified(pair: Pair, more: string): Promise<Report> {
   const { code, stdout, stderr } = await pair.on(
     gtm,
-    ['sh', '-c', `cd /root; cfha global verify --config ${await copyConfigToWitness(pair)} --json ${more}`],
+    ['sh', '-c', `cd /root; cfha global verify --config ${await copyConfig(pair)} --json ${more}`],
     { timeoutMs: 1_500_000 },
   );
   pair.say(stderr.trim());
@@ -97,7 +97,7 @@ export const verifications: readonly Case[] = [
       await untilStandby(pair, 'db2');
       const child = pair.testbed.start(
         gtm,
-        ['cfha', 'global', 'verify', '--config', await copyConfigToWitness(pair), '--yes', '--only', 'line'],
+        ['cfha', 'global', 'verify', '--config', await copyConfig(pair), '--yes', '--only', 'line'],
         { stdio: ['ignore', 'ignore', 'pipe'] },
       );
       const ended = new Promise<number | null>((resolve) => child.once('close', resolve));

@@ -4,7 +4,6 @@ import {
   built,
   gtm,
   clientPassfile,
-  put,
   trust,
   untilServing,
   untilStandby,
@@ -14,9 +13,8 @@ import {
 import { switchAddress } from '../../../harness/testbed/layout.ts';
 import { machinesOf } from '../../../harness/testbed/vcenter/inventory.ts';
 import { expect } from '../../../harness/waiting.ts';
-import { formatConfigCopy } from '../bootstrap/built-pair.ts';
 import type { Case } from '../cases.ts';
-import { nothingLeft } from '../verified.ts';
+import { copyConfig, nothingLeft } from '../verified.ts';
 import { writeAdminConfig, writeAdminFile } from './status.ts';
 
 type Drill = Readonly<{ name: string; verdict: string; because: readonly string[]; played?: { rebooted: string[] } }>;
@@ -115,8 +113,7 @@ export const drillCases: readonly Case[] = [
       const { code, stderr } = await pair.on('db2', [...command.slice(1), '--yes']);
       expect(code === 2 && stderr.includes('drills need root on db1'), `with the key of site_login: ${code} ${stderr}`);
       await trust(pair, ['db2']);
-      const path = '/root/global.yaml';
-      put(pair, { node: 'db2', path, text: await formatConfigCopy(pair) });
+      const path = await copyConfig(pair, 'db2');
       const { output } = await verify(
         pair,
         [...command, '--config', path],

@@ -8,7 +8,7 @@ import { addressOf } from '../../../harness/testbed/layout.ts';
 import { expect, waitUntil } from '../../../harness/waiting.ts';
 import { formatConfigCopy } from '../bootstrap/built-pair.ts';
 import type { Case } from '../cases.ts';
-import { copyConfigToWitness } from '../verified.ts';
+import { copyConfig } from '../verified.ts';
 
 /** Writes a file on the administrator's host, and returns its path. */
 export function writeAdminFile(pair: Pair, name: string, text: string): string {
@@ -76,7 +76,7 @@ export const statusCases: readonly Case[] = [
         async () => (await cfha(pair, 'db2', 'status --both').catch(() => '')).startsWith('writable   db1\n'),
         90,
       );
-      const config = await copyConfigToWitness(pair);
+      const config = await copyConfig(pair);
       const asked = await pair.on(gtm, ['env', 'CFHA_OWN_STATUS=1', 'cfha', 'sites', 'status', '--config', config]);
       expect(asked.code === 2, 'a host that is asked as a site, but is none, asks no further host');
       const call = 'runuser -u nobody -- cfha sites status --record';

@@ -10,7 +10,7 @@ import { expect, untilFits } from '../../../harness/waiting.ts';
 import { editConfig } from '../bootstrap/built-pair.ts';
 import { ask, expectRun, writeSitesFile } from '../bootstrap/stage.ts';
 import { describeSites, replaceCfhaWithScripts, untilScriptsCheck } from '../migration/scripts.ts';
-import { copyConfigToWitness, nothingLeft } from '../verified.ts';
+import { copyConfig, nothingLeft } from '../verified.ts';
 import { addAbandonedRow, addRow, expectClosed, expectPrimary } from './rows.ts';
 
 const slowly = { timeoutMs: 900_000 };
@@ -103,7 +103,7 @@ const verify: Step<Pair> = {
   play: async (pair) => {
     await trust(pair, [gtm]);
     await pair.sh(gtm, `umask 077; cat >${clientPassfile}`, { input: await pair.sh('db1', `cat ${passfile}`) });
-    const command = `verify --config ${await copyConfigToWitness(pair)}`;
+    const command = `verify --config ${await copyConfig(pair)}`;
     await untilSucceeds(pair, gtm, `cfha sites ${command} --static`);
     await expectPlan(pair, gtm, [`${command} --only switchover`, /switchover: breaks/]);
     await run(pair, gtm, `${command} --yes --only switchover --max-gap 600s`);
