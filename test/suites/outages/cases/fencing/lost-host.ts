@@ -70,7 +70,7 @@ async function expectAllToLead(stage: Stage, node: string, confirm: string): Pro
   const askOverSsh = () => stage.on('admin', [stage.cfha, 'status', stage.region.path]);
   await untilFits('the workstation gets the advice', askOverSsh, ({ stdout }) => cause.test(stdout));
   await expectAnswer(stage, [node, 'cfha explain'], [0, cause]);
-  await expectAnswer(stage, [node, 'cfha diagnose'], [1, RegExp(`Begin with: .*${confirm}`)]);
+  await expectAnswer(stage, [node, 'cfha diagnose'], [1, RegExp(`Begin with:\\s+.*${confirm}`)]);
   await expectAnswer(stage, [node, `cfha failover --to ${node} --accept-loss all --yes`], [2, RegExp(confirm)]);
 }
 
