@@ -22,10 +22,14 @@ export function parseConnectedNodes(result: Pick<Result, 'code' | 'stdout'>): re
   return parseLinks(result).flatMap(({ id, up }) => (up ? [id] : []));
 }
 
-function parseLinks({ code, stdout }: Pick<Result, 'code' | 'stdout'>): readonly { id: string; up: boolean }[] {
+/** `id`: Corosync's id of the node at the other end. `state`: Corosync's own words. */
+type Link = Readonly<{ id: string; up: boolean; state: string }>;
+
+export function parseLinks({ code, stdout }: Pick<Result, 'code' | 'stdout'>): readonly Link[] {
   if (code !== 0) return [];
   return [...stdout.matchAll(/^\s*nodeid:?\s*(\d+):\s*(.*)$/gm)].map(([, id = '', state = '']) => ({
     id,
+    state: state.trim(),
     // Corosync 3.0: `link enabled:1 link connected:1`; since 3.1: `connected`, `disconnected`, and `localhost` for this
     // node.
     up: /^(localhost|connected)\b|\bconnected:1\b/.test(state),

@@ -46,6 +46,15 @@ test('the cluster’s software is read, with the user of the unit that cfha serv
   ]);
 });
 
+test('the links of Corosync 3.0 are read', async () => {
+  const links = '\t\tnodeid  1:\tlink enabled:1\tlink connected:1\n\t\tnodeid  2:\tlink enabled:1\tlink connected:0\n';
+  const found = await readClusterSoftware(printing({ 'corosync-cfgtool': links }), 'ocf:none:pgsql');
+  expect(found.links).toMatchObject([
+    { to: '1', ok: true },
+    { to: '2', ok: false },
+  ]);
+});
+
 test('the operating system is read', async () => {
   const link = {
     ifname: 'eth0',

@@ -114,7 +114,7 @@ export const corosyncChecks: readonly RegionCheck[] = [
       return all.length === 0
         ? createUnknownVerdict('corosync-cfgtool reports no links')
         : failIfProblems(
-            all.filter(({ ok }) => !ok).map(({ node, to, says }) => `${node} → ${to}: ${says}`),
+            all.filter(({ ok }) => !ok).map(({ node, to, says }) => `${node} → Corosync’s node ${to}: ${says}`),
             `${String(all.length)} links`,
           );
     },

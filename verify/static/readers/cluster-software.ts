@@ -8,7 +8,7 @@ import { encodeLosslessly } from '../../../lib/host/files/lossless-text.ts';
 import { findTarget, isPresent, leadsToFile } from '../../../lib/host/files/tree.ts';
 import type { Exec } from '../../../lib/host/processes/exec.ts';
 import { recordOf } from '../../../lib/record-schema.ts';
-import { corosyncLinksArgv } from '../../../lib/pacemaker/corosync/links.ts';
+import { corosyncLinksArgv, parseLinks } from '../../../lib/pacemaker/corosync/links.ts';
 import { listSupportedPackagings } from '../../../lib/postgres/packagings.ts';
 import { isOwnAgent } from '../../../meta/agent-names.ts';
 import { feedServiceFiles } from '../../../meta/feed/service.ts';
@@ -52,7 +52,7 @@ export async function readClusterSoftware(exec: Exec, agent: string): Promise<Cl
     agent: hashAgent(agent),
     versions: readVersions(exec, agent),
     corosync: readOutput(exec, 'corosync-cmapctl').then(parseRunningValues),
-    links: readOutput(exec, ...corosyncLinksArgv).then(parseLinks),
+    links: readOutput(exec, ...corosyncLinksArgv).then(listLinksToOthers),
     services: readServices(exec),
   });
   const text = readText('/etc/corosync/corosync.conf');
@@ -88,10 +88,10 @@ function parseRunningValues(output: string): ClusterSoftware['corosync'] {
   return Object.fromEntries([...lines].map(([, key = '', value = '']) => [key, value.trim()]));
 }
 
-function parseLinks(output: string): ClusterSoftware['links'] {
-  return [...output.matchAll(/^\s*nodeid:\s*(\d+):[ \t]*(.*)$/gm)]
-    .map(([, to = '', says = '']) => ({ to, ok: says.startsWith('connected'), says: says.trim() }))
-    .filter(({ says }) => !says.includes('localhost'));
+function listLinksToOthers(stdout: string): ClusterSoftware['links'] {
+  return parseLinks({ code: 0, stdout })
+    .filter(({ state }) => state !== 'localhost')
+    .map(({ id, up, state }) => ({ to: id, ok: up, says: state }));
 }
 
 const isActive = (unit?: UnitProperties): boolean => unit?.get('ActiveState') === 'active';
