@@ -113,20 +113,22 @@ async function playEvents(
   for (const [index, event] of events.entries()) {
     const title = `event ${index + 1} on PostgreSQL ${state.region.version}, ${event.name}`;
     const outcome = await playEvent(state, event, index + 1);
+    const report = (problems: readonly string[]) => found.push(...problems.map((problem) => `${title}: ${problem}`));
+    // The next steps can fail because of these problems.
+    report(outcome.problems);
     state = outcome.state;
     const isPaid = await commitPayment(state.region, state.primary);
     const calm = await watchCalm(state);
     calms.push(calm.errors);
     const problems = [
-      ...outcome.problems,
       ...(isPaid ? [] : ['the prepared transaction is lost']),
       ...judgeWait(event, outcome.report, waits),
       ...calm.problems,
       ...judgeErrors(calms),
       ...calm.inventories.flatMap((inventory) => judgePiles(inventory, young.inventories)),
     ];
-    sayOutcome(title, outcome, problems);
-    found.push(...problems.map((problem) => `${title}: ${problem}`));
+    sayOutcome(title, outcome, [...outcome.problems, ...problems]);
+    report(problems);
   }
   return state;
 }

@@ -39,9 +39,11 @@ async function upgradeMajor(scene: Scene): Promise<Region> {
     'the upgrade has not refused the prepared transaction',
   );
   expect(await commitPayment(scene, primary), 'the refused upgrade has lost the prepared transaction');
+  const startedMs = Date.now();
   await type('update FILE --yes')(scene);
   const { text } = await folder.cfha('status region.yaml');
-  expect(/^Backups: +none taken yet/m.test(text), `the status counts a backup of the former version:\n${text}`);
+  const [, taken = ''] = /^Backups: +last taken (.*); no restore proved yet/m.exec(text) ?? [];
+  expect(Date.parse(taken) > startedMs, `the status counts a backup or a proof of the former version:\n${text}`);
   await type('apply FILE --yes', 'update FILE --accept --yes')(scene);
   const region = withVersion(scene, shape.to);
   const next = await findPrimary(region.stage);
