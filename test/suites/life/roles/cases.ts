@@ -8,7 +8,7 @@ import type { RegionCase } from '../../../harness/suite/on-testbed.ts';
 import { expect, waitUntil } from '../../../harness/waiting.ts';
 import {
   isTrueOn,
-  killPrimaryWithReaderAhead,
+  losePrimaryWithReaderAhead,
   waitForRoles,
   waitForStatus,
   waitForTable,
@@ -48,12 +48,15 @@ async function loseStandby(stage: Stage): Promise<void> {
 async function failOverWithReaderAhead(stage: Stage): Promise<void> {
   await expectBootstrap(withReader(stage, (await waitForRoles(stage)).reader, '30s'), 0);
   const roles = await waitForRoles(stage);
-  await killPrimaryWithReaderAhead(stage, roles);
+  await losePrimaryWithReaderAhead(stage, roles);
   await waitForPrimary(stage, roles.standby, 300);
+  const lacksTable = "to_regclass('unacknowledged') is null";
+  expect(await isTrueOn(stage, roles.standby, lacksTable), 'the reader was not ahead of the new primary');
   await sql(stage, roles.standby, 'create table orders as select 42 as id');
   await waitForTable(stage, roles.reader, 'orders');
-  const isRewound = "to_regclass('unacknowledged') is null and current_setting('recovery_min_apply_delay') = '30s'";
-  expect(await isTrueOn(stage, roles.reader, isRewound), 'the reader has not rejoined with its delay');
+  expect(await isTrueOn(stage, roles.reader, lacksTable), 'the reader was not rewound');
+  const isDelayed = "current_setting('recovery_min_apply_delay') = '30s'";
+  expect(await isTrueOn(stage, roles.reader, isDelayed), 'the reader has lost its delay');
 }
 
 async function keepDroppedTable(stage: Stage): Promise<void> {

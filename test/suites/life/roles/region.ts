@@ -1,7 +1,7 @@
 // A region of three nodes whose roles change.
 import { parseStatusJson, type StatusObject } from '../../../../status/report/status-object.ts';
 import { withRegionFile, type Stage } from '../../../harness/region/stage.ts';
-import { shell, sql } from '../../../harness/region/words.ts';
+import { sql } from '../../../harness/region/words.ts';
 import { waitUntil } from '../../../harness/waiting.ts';
 
 /** Returns the stage with a region file in which only this node is a reader. */
@@ -56,8 +56,11 @@ export async function waitForTable(stage: Stage, node: string, table: string): P
   );
 }
 
-/** Kills the primary when only the reader has received the table `unacknowledged`. */
-export async function killPrimaryWithReaderAhead(stage: Stage, { primary, standby, reader }: Roles): Promise<void> {
+/**
+ * Cuts the primary's power when only the reader has received the table `unacknowledged`. After a mere crash, the
+ * standby would fetch that WAL.
+ */
+export async function losePrimaryWithReaderAhead(stage: Stage, { primary, standby, reader }: Roles): Promise<void> {
   const ofSender = (column: string, node: string): string =>
     `${column} from pg_stat_replication where application_name = '${node}'`;
   await waitUntil(`${reader} streams`, () => isTrueOn(stage, primary, ofSender("state = 'streaming'", reader)), 300);
@@ -66,5 +69,5 @@ export async function killPrimaryWithReaderAhead(stage: Stage, { primary, standb
   await sql(stage, primary, 'set synchronous_commit = local; create table unacknowledged ()');
   const end = (await sql(stage, primary, 'select pg_current_wal_flush_lsn()')).trim();
   await waitUntil(`${reader} is ahead`, () => isTrueOn(stage, primary, ofSender(`flush_lsn >= '${end}'`, reader)), 60);
-  await shell(stage, primary, `kill -KILL "$(head -1 ${stage.paths.data}/postmaster.pid)" ${sender}`);
+  await stage.testbed.power('off', primary);
 }
