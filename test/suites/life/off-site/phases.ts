@@ -74,7 +74,7 @@ export async function moveToRepository(site: Site): Promise<void> {
   const outputs = [
     await killBootstrap(stage, 'create the stanza', '--restart'),
     await expectBootstrap(stage, 0, '--plan', '--restart'),
-    await expectBootstrap(stage, 0, '--restart'),
+    await expectBootstrap(stage, 0, '--restart', '--verbose'),
   ].join('\n');
   expectMatch(outputs, /REPOSITORY_KEY_NEW[^]*take the first backup/);
   expect(!listSecrets(site).some((secret) => outputs.includes(secret)), 'bootstrap has printed a secret');
@@ -147,7 +147,7 @@ const mayDiffer = [unloggedRows, /^role (cloudforms|replicator)$/];
 
 export async function bringBack(site: Site, content: Content): Promise<void> {
   const stage = withRepository(site, { source: { backup: true } });
-  expectMatch(await expectBootstrap(stage, 0), /BACKUP_RESTORED[^]*take the first backup/);
+  expectMatch(await expectBootstrap(stage, 0, '--verbose'), /BACKUP_RESTORED[^]*take the first backup/);
   const select = (all: Content): Content =>
     new Map([...all].filter(([key]) => !mayDiffer.some((pattern) => pattern.test(key))));
   const restored = await readNodeContent(stage, await untilPrimary(stage));
