@@ -2,13 +2,11 @@ import { describe, expect, it } from '@jest/globals';
 import type { Removal } from '../../../bootstrap/procedure/removal-record.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
 import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
-import { parseCib } from '../../../lib/pacemaker/cib/sections.ts';
 import { isStoppedByCommand, writeStopRecordArgv } from '../../../lib/pacemaker/stop-record.ts';
 import { choosePrimary } from '../../../update/lifecycle/choice.ts';
 import { planRemoval } from '../../../update/lifecycle/removal/plan.ts';
 import { callsCfha } from '../../../update/lifecycle/removal/settings.ts';
 import { listUnitFiles } from '../../../update/lifecycle/removal/units.ts';
-import { planShutdown } from '../../../update/lifecycle/stop.ts';
 import { findSilentNodes } from '../../../update/lifecycle/survey.ts';
 import { aSpec } from '../bootstrap/pretend-hosts.ts';
 import { aNodeView, aView } from '../roles/pretend-view.ts';
@@ -36,15 +34,6 @@ const choose = (view: View, ...promotable: readonly string[]) =>
 const two = afterPowerLoss('STREAMING|SYNC');
 const three = afterPowerLoss('STREAMING|QUORUM', 'STREAMING|QUORUM');
 
-it('stops no region in the middle of a change of its nodes', async () => {
-  const present = ['db1', 'db2'];
-  const hosts = { names: present, run: () => Promise.resolve({ code: 0, stdout: '', stderr: '' }) };
-  const region = { spec: aSpec(), hosts, report: () => undefined, present, silent: new Map<string, string>() };
-  const view = aView({ bans: [{ id: 'cfha-node-change-db2', node: 'db2', avoids: true, bans: true }] });
-  const cib = parseCib('<cib><configuration/></cib>');
-  await expect(planShutdown(region, { on: 'db1', cib, isLive: true, view })).rejects.toThrow('adding or removing db2');
-});
-
 it('names the nodes that do not answer, each with the last line of its error', async () => {
   const refusal = { code: 255, stdout: '', stderr: 'Warning: a banner\nssh: No route to host\n' };
   const run = (node: string) => Promise.resolve(node === 'db2' ? refusal : { code: 0, stdout: '', stderr: '' });
@@ -70,6 +59,25 @@ describe('cfha start', () => {
 
   it('leaves the election to the agents if a majority returns with the primary', () => {
     expect([choose(two, 'db1', 'db2'), choose(three, 'db1', 'db3')]).toEqual([{ forced: [] }, { forced: [] }]);
+  });
+
+  it('forces no former primary, and no node while all answer', () => {
+    expect(choose(afterStop(three, 'db1', 'db2', 'db3'), 'db1')).toEqual({ proven: 'db1', forced: [] });
+    expect(choosePrimary(two, { promotable: ['db2'], absent: [] })).toEqual({ forced: [] });
+  });
+
+  it('forces a standby that its agent would not promote', () => {
+    const view = afterPowerLoss('DISCONNECT');
+    expect(choose(view, 'db2').forced).toEqual(['db2']);
+    expect(choose(afterStop(view, 'db1', 'db2'), 'db2')).toEqual({ proven: 'db2', forced: ['db2'] });
+  });
+
+  it.each([
+    ['serves', {}, false],
+    ['has no quorum', { quorate: false }, true],
+    ['has no primary', { nodes: two.nodes }, true],
+  ])('asks for consent to a loss without db2 unless the region serves: it %s', (_, changes, isAsked) => {
+    expect(choose(aView(changes), 'db1').loss !== undefined).toBe(isAsked);
   });
 
   it('trusts no record of a stop after a later promotion', () => {

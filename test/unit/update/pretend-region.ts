@@ -50,6 +50,7 @@ export class PretendRegion {
   readonly events: string[] = [];
   /** Runs at each event. Returns an error message to fail the command. */
   onEvent: (event: string) => string | undefined = () => undefined;
+  editCib = (cib: string): string => cib;
 
   readonly spec;
   readonly report = (): void => undefined;
@@ -148,7 +149,7 @@ export class PretendRegion {
 
   private read({ node, argv, text }: Command): string {
     const answers = [
-      ['cibadmin', this.formatCib()],
+      ['cibadmin', this.editCib(this.formatCib())],
       ['sh -s', `server 17 17.5 /bin17\nend\n`],
       [`head -c 3 ${data}/PG_VERSION`, '15'],
       ['restore --', JSON.stringify({ backup: 'B', bytes: 1, tablespaces: [] })],

@@ -59,6 +59,7 @@ it.each([
 it.each([
   ['is behind', { 'pg-xlog-loc': '04' }, 'db2', [true, true]],
   ['is equal, and elected later', { 'pg-xlog-loc': '05' }, 'db2', [false, false]],
+  ['is behind, but elected too', { 'pg-xlog-loc': '04', 'master-pg': '1000' }, 'db2', [false, false]],
   ['takes no part', {}, 'db2', [false, true]],
   ['takes no part, but the winner lacked WAL at the stop', {}, '', [false, false]],
   ['still recovers', { 'pg-recovery': 'start' }, 'db2', [false, false]],
@@ -70,4 +71,10 @@ it.each([
   });
   const hasLost = watchElection(view, 'db1');
   expect([hasLost(view, 0), hasLost(view, 60_000)]).toEqual(expected);
+});
+
+it('the chosen node has not lost while no node is elected', () => {
+  const view = aView({ nodes: [aNodeView('db1'), aNodeView('db2')], meta: { 'cfha-stop': '-,- db1 db2' } });
+  const hasLost = watchElection(view, 'db1');
+  expect([hasLost(view, 0), hasLost(view, 60_000)]).toEqual([false, false]);
 });
