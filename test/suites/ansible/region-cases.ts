@@ -1,27 +1,18 @@
 // The role cfha: a region that Ansible builds, compares and repairs.
 import { existsSync, readFileSync } from 'node:fs';
+import { readPlannedGoals, type PlannedGoal } from '../../harness/region/plan.ts';
 import { untilHealthy, type Stage } from '../../harness/region/stage.ts';
 import type { RegionCase } from '../../harness/suite/on-testbed.ts';
 import { expect } from '../../harness/waiting.ts';
 import { writePlaybook, type Playbook } from './playbook.ts';
 
-/** Returns the goals that `cfha bootstrap --plan` prints, each with what is missing. */
-async function readPlan(stage: Stage): Promise<string> {
-  const { stdout } = await stage.bootstrap('--plan', '--json');
-  const events = stdout
-    .trim()
-    .split('\n')
-    .map((line) => JSON.parse(line) as { event: string; id: string; lacks: string[] });
-  return formatGoals(events.filter(({ event }) => event === 'plan'));
-}
-
-const formatGoals = (goals: readonly Readonly<{ id: string; lacks: readonly string[] }>[]): string =>
+const formatGoals = (goals: readonly PlannedGoal[]): string =>
   goals.map(({ id, lacks }) => [id, ...lacks].join('\n  ')).join('\n');
 
 /** Runs the playbook in check mode, and compares its goals with those of `--plan`. */
 async function comparePlans(stage: Stage, playbook: Playbook): Promise<string> {
   const checked = await playbook.run('--check', '--diff');
-  const plan = await readPlan(stage);
+  const plan = formatGoals(await readPlannedGoals(stage));
   expect(checked.code === 0, `check mode: exit code ${String(checked.code)}`);
   expect(formatGoals(checked.goals) === plan, `check mode has\n${formatGoals(checked.goals)}\nand --plan\n${plan}`);
   return plan;

@@ -7,6 +7,7 @@ import type { JudgedCheck } from '../../../status/judge/configuration/check.ts';
 import { root } from '../../harness/checkout.ts';
 import { cloneRepository } from '../../harness/packages/packages.ts';
 import { expectUpgrade } from '../../harness/packages/upgrade.ts';
+import { readPlannedGoals } from '../../harness/region/plan.ts';
 import { begin, expectBootstrap, untilHealthy, withRegionFile, type Stage } from '../../harness/region/stage.ts';
 import { whileUndisturbed } from '../../harness/region/writing.ts';
 import { expect } from '../../harness/waiting.ts';
@@ -50,11 +51,15 @@ export async function upgradeFromCommit(given: Stage, commit: string): Promise<v
   const stage = withRegionFile(given, 'earlier.yaml', given.region.text.replaceAll(/^(cluster:|agent:\n).*\n/gm, ''));
   await begin(buildCommit(stage, commit), 'bootstrapped', { saves: false });
   await whileUndisturbed(stage, 'upgrade', () => expectUpgrade(stage, 0));
-  await expectChecks(stage, { failed: '', hasOffers: true });
+  // Not every release has other defaults than today's for this region. The plan shows whether this one has.
+  const offers = await readPlannedGoals(stage);
+  const hasOffers = offers.length > 0;
+  stage.say(`newer defaults: ${hasOffers ? offers.map(({ id }) => id).join(', ') : 'none'}`);
+  await expectChecks(stage, { failed: '', hasOffers });
   await expectBootstrap(stage, 0, '--check');
 
   await stage.must(stage.nodes[0], ['crm_attribute', '--name=dc-deadtime', '--update=9s']);
-  await expectChecks(stage, { failed: 'DRIFT', hasOffers: true });
+  await expectChecks(stage, { failed: 'DRIFT', hasOffers });
 
   await expectBootstrap(stage, 0, '--restart');
   await untilHealthy(stage, 180);
