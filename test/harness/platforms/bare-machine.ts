@@ -49,7 +49,7 @@ export async function createMachine(layout: Layout, suite: Suite, packages: read
   rmSync(root, { recursive: true, force: true });
   mkdirSync(layout.dir, { recursive: true });
   await must('cp', ['--archive', await ensureRootfs(suite, say, buildRecipe(packages)), root]);
-  await must('git', ['clone', '--quiet', '--no-hardlinks', repository, join(root, checkout)]);
+  await must('git', ['clone', '--quiet', '--no-hardlinks', '--dissociate', repository, join(root, checkout)]);
   await copyNetworkSettings(root);
   const [group = ''] = createGroups(layout, 'machine');
   const proxies = proxyVariables.flatMap((name) => (process.env[name] ? `${name}=${process.env[name]}` : []));

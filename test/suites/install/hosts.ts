@@ -63,7 +63,7 @@ export const onThisMachine: WithHost = async (play) => {
   ];
   const clone = join(scratch, 'cfha');
   try {
-    await must('git', ['clone', '--quiet', root, clone]);
+    await must('git', ['clone', '--quiet', '--dissociate', root, clone]);
     const shell = createShell((script) => ({ file: 'env', args: ['-C', clone, ...environment, 'sh', '-euc', script] }));
     say(await shell('echo "     Node.js $(node --version), npm $(npm --version)"'));
     await play({ root: '/', shell });
