@@ -104,14 +104,14 @@ async function queryServers(view: View, context: ActionContext | undefined): Pro
   const readRoles = async (own?: Parameters<typeof completeServerStates>[2]) =>
     view.maintenance ? completeServerStates(view, context, own) : undefined;
   if (context === undefined) return { local: undefined, servers: await readRoles() };
-  const { isHung, ...own } = await readOwnServer(context);
+  const { isHung, lockout, ...own } = await readOwnServer(context);
   const node = findNode(view, context.call.node);
   const silent = isHung && node?.role !== undefined ? { [node.name]: 'a local query timed out' } : {};
   const warnings = [...own.warnings, ...findEventDeliveryWarning(context.call.node)];
   const [lags, backlogs, servers] = await Promise.all([
     measureStandbyLags(view, own.local, context),
     measureOwnBacklog(context, own.local),
-    readRoles({ ...own, isHung }),
+    readRoles({ ...own, isHung, lockout }),
   ]);
   return { ...own, silent, warnings, lags, backlogs, servers };
 }

@@ -2,6 +2,8 @@
 import { isNoPauseSql } from '../../../lib/postgres/summarizer/pause-line.ts';
 import type { ActionContext } from '../../../agent/context.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
+import { isKeptOut } from '../../../lib/postgres/client/failure.ts';
+import { checkForLostSocket } from '../../../lib/postgres/client/lost-socket.ts';
 import { query, type Row } from '../../../lib/postgres/client/session.ts';
 import {
   addArchiveStall,
@@ -24,6 +26,8 @@ import { formatCertificateSql, readCertificateExpiry } from './certificate.ts';
 type OwnServer = Pick<StatusFacts, 'local' | 'certificateExpiry' | 'drift'> & {
   readonly warnings: readonly Warning[];
   readonly isHung: boolean;
+  /** Why a server that works gives cfha no session; undefined if it gives one, or does not work. */
+  readonly lockout: string | undefined;
 };
 
 /** The maximum number of warnings. A limit is needed because the server can report any number of slots and standbys. */
@@ -44,10 +48,12 @@ export async function readOwnServer(context: ActionContext): Promise<OwnServer> 
   // the server's value. The exception is a login as the agent's `monitor_user`. That role might be read-only on
   // purpose, and would make a writable primary look read-only.
   const settings = isSuperuser ? { default_transaction_read_only: undefined } : {};
-  const answers = await query(
-    { ...buildAgentConnectionTarget(context, readOwnPidFile(context)), settings },
-    (rows) => listStatements(rows[0]?.[0] ?? {}, parameters)[rows.length],
-  );
+  const pidFile = readOwnPidFile(context);
+  const target = { ...buildAgentConnectionTarget(context, pidFile), settings };
+  const answers = await query(target, (rows) => listStatements(rows[0]?.[0] ?? {}, parameters)[rows.length]);
+  const [first] = answers;
+  const failure = first && 'failure' in first ? await checkForLostSocket(first.failure, target, pidFile) : undefined;
+  const lockout = failure && isKeptOut(failure) ? failure.message : undefined;
   const row = answers.reduce<Row>((all, answer) => ('rows' in answer ? { ...all, ...answer.rows[0] } : all), {});
   const local = parseState(row);
   const drift = typeof row['names'] === 'string' ? row['names'].split(' ').filter(Boolean) : undefined;
@@ -58,7 +64,7 @@ export async function readOwnServer(context: ActionContext): Promise<OwnServer> 
     (one, n) => 'failure' in one && one.failure.kind === 'hung' && statements[n] !== archiveStallQuery,
   );
   const certificateExpiry = readCertificateExpiry(row);
-  return { local, drift, certificateExpiry, isHung, warnings: warnings.slice(0, maxWarnings) };
+  return { local, drift, certificateExpiry, isHung, lockout, warnings: warnings.slice(0, maxWarnings) };
 }
 
 /**

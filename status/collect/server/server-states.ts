@@ -11,7 +11,7 @@ import type { HealthState } from '../../../lib/postgres/server/health-state.ts';
 import { queryOtherServer } from './other-server.ts';
 import { readOwnServer } from './own-server.ts';
 
-type OwnAnswer = { readonly local: HealthState | undefined; readonly isHung?: boolean };
+type OwnAnswer = Readonly<{ local: HealthState | undefined; isHung?: boolean; lockout?: string | undefined }>;
 
 /** Returns the role of PostgreSQL on each online node. */
 export async function readServerStates(view: View, exec: Exec): Promise<ServerStates> {
@@ -25,25 +25,26 @@ export async function readServerStates(view: View, exec: Exec): Promise<ServerSt
 export async function completeServerStates(
   view: View,
   context: ActionContext | undefined,
-  { local, isHung = false }: OwnAnswer = { local: undefined },
+  own: OwnAnswer = { local: undefined },
 ): Promise<ServerStates> {
   const stateOf = async (name: string): Promise<ServerState> => {
     if (context === undefined)
       return { role: 'unknown', because: 'not queried: the service user (pgdba) does not exist on this node' };
-    if (isSameNode(name, context.call.node)) return classifyLocalServer({ local, isHung });
+    if (isSameNode(name, context.call.node)) return classifyLocalServer(own);
     const answer = await queryOtherServer(name, context);
     if ('silent' in answer)
       return {
         role: (answer.isTimeout ?? answer.isRefusal) ? 'unknown' : 'none',
         because: answer.silent.replace(/^.* failed: /, ''),
       };
-    return answer.inRecovery ? { role: 'standby', follows: streamsFrom(local, name) } : { role: 'primary' };
+    return answer.inRecovery ? { role: 'standby', follows: streamsFrom(own.local, name) } : { role: 'primary' };
   };
   const online = view.nodes.filter((node) => node.online);
   return Object.fromEntries(await Promise.all(online.map(async ({ name }) => [name, await stateOf(name)] as const)));
 }
 
-function classifyLocalServer({ local, isHung }: OwnAnswer): ServerState {
+function classifyLocalServer({ local, isHung, lockout }: OwnAnswer): ServerState {
+  if (lockout !== undefined) return { role: 'unknown', because: lockout };
   if (local === undefined && isHung === true) return { role: 'unknown', because: 'no answer in time' };
   if (local === undefined) return { role: 'none', because: 'no connection on this node' };
   return local.inRecovery ? { role: 'standby', follows: local.missingBytes !== undefined } : { role: 'primary' };

@@ -8,9 +8,19 @@ import { behindHaproxy } from './haproxy.ts';
 import { tests } from './tests.ts';
 import { encrypted } from './tls.ts';
 import { ownServer } from './own-server.ts';
+import { pausedServer } from './paused-server.ts';
 
 await runSuite({
-  cases: [...tests, ownServer, encrypted, behindHaproxy, alerting, balancerConfigurations, throughPgbouncer],
+  cases: [
+    ...tests,
+    ownServer,
+    pausedServer,
+    encrypted,
+    behindHaproxy,
+    alerting,
+    balancerConfigurations,
+    throughPgbouncer,
+  ],
   play: onServers({
     prefix: '/var/tmp/cfs-',
     packages: {
