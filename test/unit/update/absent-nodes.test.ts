@@ -1,4 +1,4 @@
-// cfha start goes on without a node only if the administrator has confirmed that it is off, and it shows no life.
+// cfha start continues without a node only if the administrator has confirmed that it is off, and it shows no life.
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, it } from '@jest/globals';
