@@ -20,6 +20,16 @@ async function exportVariables(stage: Stage): Promise<RoleVariables> {
   return parse(text, { version: '1.1' }) as RoleVariables;
 }
 
+/**
+ * The order of the cluster's properties has no effect. Bootstrap sets dc-deadtime before Pacemaker adds its own
+ * properties, and the role sets it afterwards.
+ */
+function onlyReordersProperties(diff: string): boolean {
+  const changes = diff.match(/<change .*/g) ?? [];
+  const propertyMove = /^<change operation="move" path="\/cib\/configuration\/crm_config\/[^/"]+\/nvpair\[/;
+  return changes.length > 0 && changes.every((change) => propertyMove.test(change));
+}
+
 async function describesCluster(stage: Stage): Promise<void> {
   const [node] = stage.nodes;
   const given = await exportVariables(stage);
@@ -45,7 +55,7 @@ async function describesCluster(stage: Stage): Promise<void> {
     '-n',
     '/root/new.xml',
   ]);
-  expect(code === 0, `the role would change the CIB:\n${stdout}`);
+  expect(code === 0 || onlyReordersProperties(stdout), `the role would change the CIB:\n${stdout}`);
   await stage.must(node, corosyncCommand(given, '/root/corosync.conf'));
   const { stdout: difference } = await stage.on(node, ['diff', '/etc/corosync/corosync.conf', '/root/corosync.conf']);
   const others = difference.split('\n').filter((line) => /^[<>]/.test(line) && !/^< *cluster_uuid: /.test(line));
