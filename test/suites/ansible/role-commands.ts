@@ -7,6 +7,7 @@ export type RoleVariables = Readonly<{
   ha_cluster_cluster_name: string;
   ha_cluster_node_options: readonly Readonly<{ node_name: string; corosync_addresses: readonly string[] }>[];
   ha_cluster_transport: Readonly<{ type: string; links: readonly (readonly Pair[])[] }>;
+  ha_cluster_totem: Readonly<{ options: readonly Pair[] }>;
   ha_cluster_cluster_properties: Sets;
   ha_cluster_resource_defaults: Readonly<{ meta_attrs: Sets }>;
   ha_cluster_resource_primitives: readonly Readonly<{
@@ -84,5 +85,7 @@ export function corosyncCommand(given: RoleVariables, file: string): Words {
     'transport',
     transport.type,
     ...links,
+    'totem',
+    ...join(given.ha_cluster_totem.options),
   ];
 }
