@@ -8,7 +8,7 @@ import type { Dialect } from '../../lib/pacemaker/dialect.ts';
 import { buildReaderConstraintId, formatReaders, readersAttribute } from '../../lib/pacemaker/node-roles.ts';
 import type { ResourceOperation } from '../../lib/pacemaker/pcs.ts';
 import type { LocationRule } from '../../lib/pacemaker/placement/readers-vip.ts';
-import { listCorosyncTimeouts, listLinkTimers } from '../../region/inventory/corosync-timeouts.ts';
+import { listLinkTimers, listTotemChanges } from '../../region/inventory/corosync-timeouts.ts';
 import type { NodeLayout } from '../../region/inventory/node-layout.ts';
 import { buildDesiredConfiguration, type DesiredResource } from '../plan/cib/desired-configuration.ts';
 import { listReaders } from '../plan/cib/role-differences.ts';
@@ -43,7 +43,7 @@ export function listHaClusterVariables({ spec, layout, dialect }: HaClusterInput
     ha_cluster_cluster_name: spec.region,
     ha_cluster_hacluster_password: { vault: 'vault_hacluster_password', means: 'password of the user hacluster' },
     ha_cluster_transport: { type: 'knet', links: listLinkOptions(spec) },
-    ha_cluster_totem: { options: toNameValueList(listTotemOptions(spec)) },
+    ha_cluster_totem: { options: toNameValueList(listTotemChanges(spec)) },
     ha_cluster_node_options: spec.nodes.map(buildNodeVariables),
     ...buildQuorumVariables(spec),
     ha_cluster_cluster_properties: [{ attrs: toNameValueList(renamed) }],
@@ -62,10 +62,6 @@ export function listHaClusterVariables({ spec, layout, dialect }: HaClusterInput
     ha_cluster_constraints_order: constraints.filter((one) => !isColocation(one)).map(buildOrderVariables),
   };
   return Object.fromEntries(Object.entries(all).filter(([, value]) => !Array.isArray(value) || value.length > 0));
-}
-
-function listTotemOptions(spec: RegionSpec): Values {
-  return Object.fromEntries(Object.entries(listCorosyncTimeouts(spec)).map(([name, ms]) => [name, String(ms)]));
 }
 
 function listLinkOptions(spec: RegionSpec): VariableValue {

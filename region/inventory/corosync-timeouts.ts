@@ -60,6 +60,21 @@ export function listCorosyncTimeouts({ nodes, cluster }: TimeoutKeys): CorosyncT
   return { token, consensus: Math.max(Math.round(token * consensusFraction), profile.consensus) };
 }
 
+/**
+ * Returns the totem options in which a corosync.conf differs from the region file; by default, those of a new cluster.
+ * An empty value removes an option.
+ */
+export function listTotemChanges(
+  keys: TimeoutKeys,
+  { token = defaultTokenMs, consensus }: Partial<CorosyncTimeouts> = {},
+): Readonly<Record<string, string>> {
+  const wanted = listCorosyncTimeouts(keys);
+  return {
+    ...(wanted.token === token ? {} : { token: String(wanted.token) }),
+    ...(wanted.consensus === consensus ? {} : { consensus: String(wanted.consensus ?? '') }),
+  };
+}
+
 function calculateRunningTimeouts(keys: TimeoutKeys): Required<CorosyncTimeouts> {
   const written = listCorosyncTimeouts(keys);
   const token = written.token + (keys.nodes.length - 2) * tokenCoefficientMs;

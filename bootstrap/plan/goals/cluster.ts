@@ -6,11 +6,7 @@ import { getOwn } from '../../../lib/own-property.ts';
 import { isSameNode, findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import * as pcs from '../../../lib/pacemaker/pcs.ts';
 import type { RegionContext } from '../../context.ts';
-import {
-  defaultTokenMs,
-  listCorosyncTimeouts,
-  type CorosyncTimeouts,
-} from '../../../region/inventory/corosync-timeouts.ts';
+import { listCorosyncTimeouts, listTotemChanges } from '../../../region/inventory/corosync-timeouts.ts';
 import {
   findClusterFacts,
   getHostFacts,
@@ -114,7 +110,7 @@ export function buildClusterCreatedGoal(context: RegionContext): Goal {
       {
         on: layout.first.name,
         summary: 'create the cluster',
-        run: pcs.clusterSetupArgv(spec.region, spec.nodes, listTotemChanges(context, {})),
+        run: pcs.clusterSetupArgv(spec.region, spec.nodes, listTotemChanges(spec)),
       },
       ...listFirstCibCommands(context),
     ],
@@ -129,22 +125,10 @@ function listFirstCibCommands(context: RegionContext): readonly Command[] {
   return nodes.map((on) => ({ on, summary: 'shorten the first start of the cluster', ...call }));
 }
 
-/** Returns the options of Corosync that differ from the region file. An empty value removes an option. */
-function listTotemChanges(
-  { spec }: RegionContext,
-  { token = defaultTokenMs, consensus }: Partial<CorosyncTimeouts>,
-): pcs.TotemOptions {
-  const wanted = listCorosyncTimeouts(spec);
-  return {
-    ...(wanted.token === token ? {} : { token: String(wanted.token) }),
-    ...(wanted.consensus === consensus ? {} : { consensus: String(wanted.consensus ?? '') }),
-  };
-}
-
 export function buildCorosyncTimeoutsGoal(context: RegionContext): Goal {
   const { layout } = context;
   const { token, consensus } = listCorosyncTimeouts(context.spec);
-  const changes = ({ corosync }: HostFacts) => listTotemChanges(context, corosync ?? {});
+  const changes = ({ corosync }: HostFacts) => listTotemChanges(context.spec, corosync);
   return {
     id: 'cluster/timeouts',
     title: `Corosync has the timeouts of the region file: token ${String(token)} ms, consensus ${consensus === undefined ? 'at its default' : `${String(consensus)} ms`}`,

@@ -73,8 +73,17 @@ describe('cfha export --ha-cluster', () => {
     const given = read(print(regions['two rings, more virtual IPs and a quorum device']));
     const timers = 'ping_interval=200 ping_timeout=1500 pong_count=1';
     expect(corosyncCommand(given, '/f').slice(7).join(' ')).toBe(
-      `dc1 db1 addr=10.77.0.11 addr=10.78.0.11 db2 addr=10.77.0.12 addr=10.78.0.12 transport knet link linknumber=0 ${timers} link linknumber=1 ${timers}`,
+      `dc1 db1 addr=10.77.0.11 addr=10.78.0.11 db2 addr=10.77.0.12 addr=10.78.0.12 transport knet link linknumber=0 ${timers} link linknumber=1 ${timers} totem consensus=1200`,
     );
+  });
+
+  it.each([
+    [{ failover: 'safe' }, {}],
+    [{ failover: 'normal' }, { consensus: '1200' }],
+    [{ failover: 'fast' }, { token: '1000', consensus: '600' }],
+  ])('leaves out the timeouts that bootstrap leaves at their default: %j', (cluster, expected) => {
+    const { options } = read(print(aSpec({ cluster }))).ha_cluster_totem;
+    expect(Object.fromEntries(options.map(({ name, value }) => [name, value]))).toEqual(expected);
   });
 
   it('uses the names that older and newer releases of pcs and Pacemaker know', () => {
