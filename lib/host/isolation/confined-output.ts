@@ -22,8 +22,11 @@ export function needsPipes(argv: Argv): boolean {
   return isConfined && existsSync('/sys/fs/selinux/enforce');
 }
 
-// shellcheck disable=SC3001 -- bash runs it
-const throughPipesScript = 'exec 2> >(exec cat >&2); exec > >(exec cat); exec "$@"';
+// The script moves the descriptors of the pipes. A redirection to their paths in /dev/fd would work too, but SELinux
+// logs it as a denied creation of a file.
+// shellcheck disable=SC3001,SC3057 -- bash runs it
+const throughPipesScript = `run() { exec "\${@:3}" >&"\${1##*/}"- 2>&"\${2##*/}"-; }
+run >(exec cat) >(exec cat >&2) "$@"`;
 
 /**
  * Returns a command line whose program writes to pipes. The program keeps its pid and its exit code; its output may

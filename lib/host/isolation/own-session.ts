@@ -64,7 +64,8 @@ const closeOnExec = 0o2000000;
 export function closeInheritedTerminals(): void {
   const { isatty } = process.getBuiltinModule('node:tty');
   const descriptors = (readOrUndefined(() => readdirSync('/proc/self/fd')) ?? []).map(Number);
-  for (const one of descriptors) if (one > 2 && isatty(one) && isInheritable(one)) closeSync(one);
+  // In this order, because SELinux denies and logs the test for a terminal on Node.js's own descriptors of io_uring.
+  for (const one of descriptors) if (one > 2 && isInheritable(one) && isatty(one)) closeSync(one);
 }
 
 /**
