@@ -23,7 +23,10 @@ export function probePort(
       socket.destroy();
       resolve(answer);
     };
-    socket.setTimeout(timeoutMs, () => end('silent'));
+    // The time in which this process stalls must not count against the port. So the timeout starts again with the
+    // attempt, and an answer that has arrived already is read first.
+    socket.setTimeout(timeoutMs, () => setImmediate(() => end('silent')));
+    socket.on('connectionAttempt', () => socket.setTimeout(timeoutMs));
     socket.on('error', ({ code }: NodeJS.ErrnoException) => end(code === 'ECONNREFUSED' ? 'refused' : unreachable));
     socket.on('connect', () => end('open'));
   });
