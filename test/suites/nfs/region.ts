@@ -66,7 +66,10 @@ async function failOverWithoutFiler(stage: Stage): Promise<void> {
 }
 
 async function playRegion(plain: Stage): Promise<void> {
-  const emulated = withEmulation(plain, 'nfs', (text) => text.replace('accept: [', '$&SELINUX_DIFFERS, '));
+  // The emulated standby may need over 30 s for its election. By default, the crashed primary would then start again.
+  const emulated = withEmulation(plain, 'nfs', (text) =>
+    text.replace('accept: [', '$&SELINUX_DIFFERS, ').replace('failover: safe', '$&, failure_timeout: 120'),
+  );
   await plain.testbed.load('bare');
   await installKernel(plain.testbed.layout, client, ['nfs-common', ...selinuxPackages]);
   await adaptPolicy(plain, client);
