@@ -25,7 +25,7 @@ export function needsPipes(argv: Argv): boolean {
 // The script moves the descriptors of the pipes. A redirection to their paths in /dev/fd would work too, but SELinux
 // logs it as a denied creation of a file.
 // shellcheck disable=SC3001,SC3057 -- bash runs it
-const throughPipesScript = `run() { exec "\${@:3}" >&"\${1##*/}"- 2>&"\${2##*/}"-; }
+const throughPipesScript = `run() { exec "\${@:3}" 1>&"\${1##*/}"- 2>&"\${2##*/}"-; }
 run >(exec cat) >(exec cat >&2) "$@"`;
 
 /**
