@@ -5,6 +5,7 @@ import { everyFinding } from '../../../harness/bootstrap/findings.ts';
 import { failure, inOneGo, secondRun } from '../../../harness/bootstrap/in-one-go.ts';
 import { randomFrom } from '../../../harness/random.ts';
 import { packaged } from '../../../harness/region/kinds/bare-servers.ts';
+import { readPlannedGoals } from '../../../harness/region/plan.ts';
 import { untilHealthy, type Stage } from '../../../harness/region/stage.ts';
 import type { RegionCase } from '../../../harness/suite/on-testbed.ts';
 import { expect } from '../../../harness/waiting.ts';
@@ -106,7 +107,7 @@ const killed: RegionCase = {
   ends: 'otherwise',
   play: async (stage, { seed }) => {
     stage.say(`seed ${seed} (again: --seed ${seed})`);
-    const goals = await plannedGoals(stage);
+    const goals = await readPlannedGoals(stage);
     const next = randomFrom(seed + 1);
     const kills = new Map<string, number>();
     for (let runs = 0; runs <= goals.length + 1; runs++) {
@@ -129,16 +130,6 @@ const killed: RegionCase = {
     stage.say(`${kills.size} applies interrupted and gone on with`);
   },
 };
-
-/** The goals that a run from here would have to reach. */
-async function plannedGoals(stage: Stage): Promise<readonly string[]> {
-  const { stdout } = await stage.bootstrap('--plan', '--json');
-  const events = stdout.split('\n').filter(Boolean);
-  return events.flatMap((line) => {
-    const { event, id } = JSON.parse(line) as { event: string; id?: string };
-    return event === 'plan' && id ? [id] : [];
-  });
-}
 
 export const bootstrapScenarios: readonly RegionCase[] = [
   ...refusesFiles,
