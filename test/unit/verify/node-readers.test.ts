@@ -46,6 +46,17 @@ test('the cluster’s software is read, with the user of the unit that cfha serv
   ]);
 });
 
+test.each([
+  ['corosync-cmapctl', (exec: Exec) => readClusterSoftware(exec, 'ocf:none:pgsql')],
+  ['systemctl', listExclusiveNetworks],
+])('a timeout of %s is not taken for an empty answer', async (program, read) => {
+  const exec: Exec = (command) =>
+    command.argv[0] === program
+      ? Promise.resolve({ code: undefined, stdout: '', stderr: '', failure: 'timed out' })
+      : printing({})(command);
+  await expect(read(exec)).rejects.toThrow(new RegExp(`^${program}.*timed out`));
+});
+
 test('the links of Corosync 3.0 are read', async () => {
   const links = '\t\tnodeid  1:\tlink enabled:1\tlink connected:1\n\t\tnodeid  2:\tlink enabled:1\tlink connected:0\n';
   const found = await readClusterSoftware(printing({ 'corosync-cfgtool': links }), 'ocf:none:pgsql');

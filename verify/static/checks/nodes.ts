@@ -67,14 +67,11 @@ export const nodeChecks: readonly RegionCheck[] = [
     asks: 'nodes',
     says: 'every node has the same resource agent',
     source: equalNodesCitation,
-    // The hash covers the executable. Its version only explains a difference, and a busy node may not tell it in time.
-    judge: ({ nodes }) => {
-      const isAlike = new Set(nodes.map(({ agent }) => agent)).size === 1;
-      const known = nodes.find(({ versions }) => versions['cfha'])?.versions;
-      const describe = ({ agent, versions }: NodeFacts): string =>
-        `${agent.slice(0, 16)} ${(isAlike ? known : versions)?.['cfha'] ?? ''}`.trim();
-      return passIfEqual('SHA-256', listValuesByNode(nodes, describe));
-    },
+    judge: ({ nodes }) =>
+      passIfEqual(
+        'SHA-256',
+        listValuesByNode(nodes, ({ agent, versions }) => `${agent.slice(0, 16)} ${versions['cfha'] ?? ''}`.trim()),
+      ),
     remedy:
       'run cfha upgrade-cfha REGION with the cfha that all nodes should have; versions should differ only during an upgrade',
   },
@@ -84,14 +81,11 @@ export const nodeChecks: readonly RegionCheck[] = [
     asks: 'nodes',
     says: `every node has the same version of ${what === 'postgres' ? 'PostgreSQL' : what}`,
     source: equalNodesCitation,
-    judge: ({ nodes }) => {
-      const values = listValuesByNode(nodes, ({ versions }) => versions[what] ?? '');
-      // A member of the cluster can lack PostgreSQL, but not the cluster's own programs.
-      const [unread] = values.find(([, version]) => version === '' && what !== 'postgres') ?? [];
-      return unread === undefined
-        ? passIfEqual('version', values)
-        : createUnknownVerdict(`${unread}: ${what} has not told its version`);
-    },
+    judge: ({ nodes }) =>
+      passIfEqual(
+        'version',
+        listValuesByNode(nodes, ({ versions }) => versions[what] ?? ''),
+      ),
     remedy:
       'update the node with the older version, or all nodes in turn: cfha update REGION.yaml --command COMMAND; versions should differ only during an update',
   })),

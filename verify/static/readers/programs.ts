@@ -1,6 +1,6 @@
 // What the readers of verify share: the output of a program that a node may lack, and the result of a test.
 import { z } from 'zod';
-import type { Argv, Exec } from '../../../lib/host/processes/exec.ts';
+import { OperationalError, type Argv, type Exec } from '../../../lib/host/processes/exec.ts';
 import { recordOf } from '../../../lib/record-schema.ts';
 
 /**
@@ -20,9 +20,17 @@ export const listOf = <Item extends z.ZodType>(item: Item) => z.array(item).read
 export const textsSchema = listOf(z.string());
 export const valuesSchema = recordOf(z.string());
 
-/** Returns the trimmed output, whatever the exit code; empty if the program is missing. */
+/** An overloaded node runs all readers at once. */
+const programSeconds = 100;
+
+/**
+ * Returns the trimmed output, whatever the exit code; empty if the program is missing. Throws `OperationalError` after
+ * a timeout, because a check would judge the empty text as an answer.
+ */
 export async function readOutput(exec: Exec, ...argv: Argv): Promise<string> {
-  return (await exec({ argv, timeoutMs: 20_000, maxOutputChars: 4 * 1024 * 1024 })).stdout.trim();
+  const { stdout, failure } = await exec({ argv, timeoutMs: programSeconds * 1000, maxOutputChars: 4 * 1024 * 1024 });
+  if (failure === 'timed out') throw new OperationalError(`${argv[0]} has timed out after ${programSeconds} s`);
+  return stdout.trim();
 }
 
 export async function readUserName(exec: Exec, uid: number): Promise<string> {

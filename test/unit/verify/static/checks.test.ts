@@ -188,12 +188,6 @@ describe('the static checks', () => {
     expect(broken(facts({ nodes: two({ server }) }))).toEqual(['SETTINGS_ALIKE']);
   });
 
-  it.each(['cfha', 'pacemaker', 'corosync', 'postgres'])('see no difference in an unread version of %s', (name) => {
-    const versions = { ...aNode('db1').versions, cfha: '1.2.0' };
-    const nodes = two({ versions: { ...versions, [name]: '' } }, { versions });
-    expect(broken(facts({ nodes }))).toEqual(name === 'postgres' ? ['POSTGRES_ALIKE'] : []);
-  });
-
   it('require wait_for_all for two nodes, which two_node implies unless it is disabled', () => {
     const corosync = { ...aNode('db1').corosync, 'quorum.wait_for_all': '0' };
     expect(broken(facts({ nodes: two({ corosync }) }))).toEqual(['QUORUM_TWO_NODES']);
