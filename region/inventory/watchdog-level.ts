@@ -53,3 +53,16 @@ export function findStartDelaySeconds(spec: RegionSpec): number | undefined {
   const { sbd } = spec.fencing;
   return sbd === undefined ? findWatchdogLevel(spec)?.startDelaySeconds : calculateMessageWait(sbd);
 }
+
+/** For the election of a coordinator, the vote of a quorum device, and the fence agent's own work. */
+const fencingMarginSeconds = 15;
+
+/**
+ * Returns the longest time from a node's own reset to the end of its fencing through a shared disk; undefined without
+ * `fencing.sbd`. sbd's start delay covers only `msgwait`, which starts when the peer has noticed the loss.
+ */
+export function findDiskFencingSeconds(spec: RegionSpec): number | undefined {
+  const { sbd, delay } = spec.fencing;
+  if (sbd === undefined) return undefined;
+  return Math.ceil(calculateStallTimes(spec).lost) + delay + calculateMessageWait(sbd) + fencingMarginSeconds;
+}

@@ -1,10 +1,10 @@
 // The goal that Corosync starts as late as sbd lets Pacemaker start. A fenced node that boots quickly would otherwise
 // be a member without Pacemaker. The cluster waits for the probes of such a "pending" node before it starts the virtual
 // IP or promotes a standby.
-import { formatUnit } from '../../../../lib/host/system-files/unit-text.ts';
+import { formatUnit, type Directives } from '../../../../lib/host/system-files/unit-text.ts';
 import { withSizeAndHash, type RegionContext } from '../../../context.ts';
 import { joinDelayDropInPath as path } from '../../../../region/inventory/paths.ts';
-import { findStartDelaySeconds } from '../../../../region/inventory/watchdog-level.ts';
+import { findDiskFencingSeconds, findStartDelaySeconds } from '../../../../region/inventory/watchdog-level.ts';
 import type { Goal } from '../../goal.ts';
 import { reloadSystemdCommand, requireFiles, requireOnEachNode } from '../nodes.ts';
 
@@ -13,15 +13,32 @@ const id = 'fencing/join-delay';
 export function buildJoinDelayGoal(context: RegionContext): Goal {
   const seconds = findStartDelaySeconds(context.spec);
   if (seconds === undefined) return buildNoDelayGoal(context);
+  const afterBoot = findDiskFencingSeconds(context.spec);
   const content = formatUnit({
     comment: 'Written by cfha: Corosync waits as long as sbd does, so that a fenced node cannot hold up the failover.',
-    Service: { ExecStartPre: `/bin/sleep ${seconds}` },
+    Service: [
+      { ExecStartPre: `/bin/sleep ${seconds}` },
+      ...(afterBoot === undefined ? [] : [waitForUptime(afterBoot)]),
+    ],
   });
   const file = withSizeAndHash({ path, mode: '0644', owner: 'root', content, description: 'the delay of Corosync' });
   return {
     id,
-    title: `a node that boots stays out of the cluster for ${seconds} s, until its fencing has ended`,
+    title: `a node that boots stays out of the cluster for ${afterBoot ?? seconds} s, until its fencing has ended`,
     ...requireFiles(context, [file], reloadSystemdCommand),
+  };
+}
+
+const systemdStartSeconds = 90;
+
+/**
+ * Pacemaker stops for good on a node that hears of its own fencing, and with a shared disk sbd does not reset it. The
+ * wait counts from the boot, so it adds nothing to a later `pcs cluster start`, which gives up after 60 s.
+ */
+function waitForUptime(seconds: number): Directives {
+  return {
+    ExecStartPre: ['/bin/sh', '-c', `until [ $(cut -d. -f1 /proc/uptime) -ge ${seconds} ]; do sleep 1; done`],
+    TimeoutStartSec: seconds + systemdStartSeconds,
   };
 }
 

@@ -157,6 +157,15 @@ describe('the start of Corosync', () => {
     expect(JSON.stringify(commands)).toContain(`ExecStartPre=/bin/sleep ${seconds}\\n`);
   });
 
+  it('waits after a reset until the peer has noticed the loss, and has fenced through the shared disk', () => {
+    const cluster = { failover: 'safe', token: 15_000 };
+    const wanted = aContext(aSpec({ cluster, fencing: { sbd: { ...sbd, watchdog_timeout: 20 }, delay: 5 } }));
+    const commands = JSON.stringify(buildJoinDelayGoal(wanted).commands(new PretendHosts(wanted).facts));
+    // Token 15 s, consensus 18 s, delay 5 s, msgwait 40 s, margin 15 s.
+    expect(commands).toMatch(/\/proc\/uptime.* 93 /);
+    expect(commands).toContain('TimeoutStartSec=183');
+  });
+
   it('no longer waits after the level has left the region file', async () => {
     const hosts = await buildRegion({ active: false, enabled: false });
     expect(buildJoinDelayGoal(without).lacks(hosts.facts)).toEqual([]);
