@@ -1,4 +1,5 @@
 // Lets the drills observe a region, and judge whether it is healthy.
+import type { Hosts } from '../../lib/host/hosts.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { listFenceSecrets } from '../../lib/pacemaker/fencing/device.ts';
 import type { CibFacts } from '../../status/facts/cib-facts.ts';
@@ -6,7 +7,7 @@ import { pollUntilGood } from '../drills/polling.ts';
 import type { DrillContext, SystemUnderTest } from '../drills/system.ts';
 import { clusterLogPatterns } from '../measure/phases.ts';
 import { listFenceDevices } from '../../status/facts/cib-queries.ts';
-import { collectFacts } from '../static/facts-collection.ts';
+import { collectFacts, readCibFromAnyNode } from '../static/facts-collection.ts';
 import type { NodeState, RegionBaseline } from './drill.ts';
 import { findAgreedPrimary, describeRegion, hasRebooted, findRegionProblems, findViewProblems } from './observation.ts';
 import { observeRegion } from './node-states.ts';
@@ -33,7 +34,7 @@ export function createRegionSystem(options: RegionSystemOptions, cib: CibFacts):
     primaryIn: findAgreedPrimary,
     rebooted: (states, before) => Object.keys(states).filter((name) => hasRebooted({ states, before }, name)),
     describe: describeRegion,
-    waitUntilHealthy: () => waitUntilHealthy(options),
+    waitUntilHealthy: () => pollWhileUnhealthy(() => readDrillBaseline(options)),
     hasPacketFilters: false,
     secrets: listFenceSecrets(listFenceDevices(cib)),
     journal: {
@@ -47,10 +48,11 @@ export function createRegionSystem(options: RegionSystemOptions, cib: CibFacts):
 
 const maxHealthWaitSeconds = 90;
 
-function waitUntilHealthy(options: RegionSystemOptions): Promise<RegionBaseline | string> {
+/** Returns the first reading that is not the description of a problem; after the time limit, the last description. */
+function pollWhileUnhealthy<Reading>(read: () => Promise<Reading | string>): Promise<Reading | string> {
   return pollUntilGood({
-    read: () => readDrillBaseline(options).catch(describeOperationalError),
-    isGood: (baseline) => typeof baseline !== 'string',
+    read: () => read().catch(describeOperationalError),
+    isGood: (reading) => typeof reading !== 'string',
     seconds: maxHealthWaitSeconds,
   });
 }
@@ -60,19 +62,30 @@ function describeOperationalError(error: unknown): string {
   throw error;
 }
 
-async function readDrillBaseline({
-  context,
-  resource,
-  database,
-  onNode,
-}: RegionSystemOptions): Promise<RegionBaseline | string> {
-  const facts = await collectFacts(context.hosts, resource);
-  const { view } = facts.cib;
-  const states = await observeRegion(context.hosts, view.resource);
+const describeProblems = (problems: readonly string[]): string =>
+  `the region is not healthy: ${[...new Set(problems)].join(', ')}`;
+
+/** Returns the CIB of the healthy region, or why the region has not become healthy. */
+export function waitForHealthyCib(hosts: Hosts, resource: string | undefined): Promise<CibFacts | string> {
+  return pollWhileUnhealthy(() => readHealthyCib(hosts, resource));
+}
+
+async function readHealthyCib(hosts: Hosts, resource: string | undefined): Promise<CibFacts | string> {
+  const cib = await readCibFromAnyNode(hosts, resource);
+  const { view } = cib;
   const names = view.nodes.map(({ name }) => name);
-  // The drill takes the nodes' roles from `view`, which was read before `states`. If the region recovered between the
-  // two readings, those roles are outdated. So `view` must show a healthy region too.
-  const problems = [...new Set([...findRegionProblems(states, names), ...findViewProblems(view)])];
-  const baseline = buildRegionBaseline({ ...facts, database, onNode });
-  return baseline === undefined || problems.length > 0 ? `the region is not healthy: ${problems.join(', ')}` : baseline;
+  // The caller takes the roles from `view`, which is outdated if the region recovers before the nodes are observed.
+  const problems = [...findRegionProblems(await observeRegion(hosts, view.resource), names), ...findViewProblems(view)];
+  return problems.length > 0 ? describeProblems(problems) : cib;
+}
+
+/** The facts cost each node dozens of programs, so they are not collected from a region that is still recovering. */
+async function readDrillBaseline(options: RegionSystemOptions): Promise<RegionBaseline | string> {
+  const { context, resource, database, onNode } = options;
+  const healthy = await readHealthyCib(context.hosts, resource);
+  if (typeof healthy === 'string') return healthy;
+  const facts = await collectFacts(context.hosts, resource);
+  const problems = findViewProblems(facts.cib.view);
+  if (problems.length > 0) return describeProblems(problems);
+  return buildRegionBaseline({ ...facts, database, onNode }) ?? describeProblems(['no standby can be promoted']);
 }

@@ -1,6 +1,7 @@
 // Verifies a region: read-only (static) checks, then the drills (deliberate failures), then a comparison of the state
 // before and after the drills.
 import type { Exec } from '../../lib/host/processes/exec.ts';
+import { findPrimaryNode } from '../../lib/pacemaker/cib/region-view.ts';
 import { askVersionRefusal } from '../../lib/postgres/known-version.ts';
 import { findUnloggedLossOnHost } from '../../lib/postgres/server/unlogged.ts';
 import { withDrillMark } from './return-hold.ts';
@@ -20,7 +21,7 @@ import type { RegionDrill, RegionBaseline } from './drill.ts';
 import { buildSwitchoverStep } from './drills/planned.ts';
 import { buildRegionBaseline } from './situation.ts';
 import { readRegionInventory } from './state.ts';
-import { createRegionSystem, type RegionSystem } from './system.ts';
+import { createRegionSystem, waitForHealthyCib } from './system.ts';
 import { drillConditionName } from '../../status/judge/fencing/drills.ts';
 
 export type VerifyRegionOptions = {
@@ -91,7 +92,7 @@ async function runRegionDrills(
     ...verification,
     first: baseline,
   });
-  const changed = await cleanUpAfterDrills(system, baseline, before);
+  const changed = await cleanUpAfterDrills(context, baseline, before);
   return { ...checked, drills, changed, endedMs: timeOfDayMs() };
 }
 
@@ -113,19 +114,20 @@ function addOwnNodeRefusal(drill: RegionDrill): RegionDrill {
  * before the drills.
  */
 async function cleanUpAfterDrills(
-  { context, waitUntilHealthy }: RegionSystem,
+  context: DrillContext,
   first: RegionBaseline,
   before: readonly string[],
 ): Promise<readonly string[]> {
   context.log('-- restoring the state before the drills');
+  const waitUntilHealthy = () => waitForHealthyCib(context.hosts, first.cib.view.resource);
   const now = await waitUntilHealthy();
-  if (typeof now !== 'string' && now.primary !== first.primary) {
+  if (typeof now !== 'string' && findPrimaryNode(now.view)?.name !== first.primary) {
     const step = buildSwitchoverStep(first.primary);
     if (step.do === 'run') await runOnHost(context.hosts, { ...step, on: first.primary }, 240);
   }
   const isDropped = await dropDrillSchema(context.writeTargets);
-  const baseline = await waitUntilHealthy();
-  if (typeof baseline === 'string') return [baseline];
-  const differences = listStateDifferences(before, await readRegionInventory(context.hosts, baseline.cib));
+  const cib = await waitUntilHealthy();
+  if (typeof cib === 'string') return [cib];
+  const differences = listStateDifferences(before, await readRegionInventory(context.hosts, cib));
   return [...(isDropped ? [] : ['the schema cfha_verify was not dropped: run cfha verify --undo']), ...differences];
 }
