@@ -93,11 +93,14 @@ async function surveyAndBootstrap(
   hosts: Connections,
 ): Promise<ExitCode> {
   const accepted = [...request.acceptedCodes, ...spec.accept];
-  const survey = await surveyAndInstall(
-    { request, spec, passwords, hosts },
-    // An upgrade installs no packages.
-    (found) => request.upgrade !== undefined || classifyFindings(found, accepted).blocking.length > 0,
-  );
+  const survey = await surveyAndInstall({
+    request,
+    spec,
+    passwords,
+    hosts,
+    isUpgrade: request.upgrade !== undefined,
+    classify: (found) => classifyFindings(found, accepted),
+  });
   if ('ended' in survey) return survey.ended;
   const { surveys, installedPackages } = survey;
   const usable = selectUsableHosts(surveys);

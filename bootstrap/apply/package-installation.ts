@@ -2,6 +2,7 @@
 // the preflight (bootstrap's checks before any other change), which needs programs from these packages.
 import type { Connections } from '../../lib/host/connections.ts';
 import { findLockedNode, formatLockWarning } from '../nodes-lock.ts';
+import { reportFailedPreflight, type ClassifiedFindings } from '../preflight/classified-findings.ts';
 import { selectUsableHosts } from '../preflight/usable-hosts.ts';
 import { surveyNodes } from '../look/preflight-scripts.ts';
 import type { BootstrapRequest } from '../request.ts';
@@ -24,6 +25,9 @@ export type PackageInstallationInput = {
   readonly spec: RegionSpec;
   readonly passwords: Passwords;
   readonly hosts: Connections;
+  /** An upgrade installs no packages. */
+  readonly isUpgrade: boolean;
+  readonly classify: (findings: readonly Message[]) => ClassifiedFindings;
 };
 
 /** Each node's survey after the package installation, or the exit code if the run ends before the preflight. */
@@ -36,26 +40,19 @@ const codesFixedByPackages: readonly Message['code'][] = ['HOST_PROGRAM_MISSING'
 
 /**
  * Surveys the nodes. Installs missing packages if the region file has `packages: install` and no other finding blocks
- * the run. `forbids` gets the findings that an installation would not fix, and returns true to prevent the
- * installation.
+ * the run. If one does, the run ends with it: the rest of the preflight would only report the missing programs.
  */
-export async function surveyAndInstall(
-  given: PackageInstallationInput,
-  forbids: (findings: readonly Message[]) => boolean,
-): Promise<SurveyOutcome> {
+export async function surveyAndInstall(given: PackageInstallationInput): Promise<SurveyOutcome> {
   const { request, hosts } = given;
   const busy = request.mode === 'check' ? undefined : await findLockedNode(hosts, hosts.names);
-  if (busy === undefined) return surveyFreeNodes(given, forbids);
+  if (busy === undefined) return surveyFreeNodes(given);
   // The survey of a run would stall the other change. That of a plan takes no lock.
   if (request.mode !== 'plan') return refuse(request, busy);
   request.printer.hint(formatLockWarning(busy));
-  return surveyFreeNodes(given, forbids);
+  return surveyFreeNodes(given);
 }
 
-async function surveyFreeNodes(
-  given: PackageInstallationInput,
-  forbids: (findings: readonly Message[]) => boolean,
-): Promise<SurveyOutcome> {
+async function surveyFreeNodes(given: PackageInstallationInput): Promise<SurveyOutcome> {
   const { request, spec, hosts } = given;
   const surveys = await surveyNodes(spec, hosts);
   const first = selectUsableSurveys(surveys);
@@ -64,8 +61,11 @@ async function surveyFreeNodes(
     request.mode === 'check' ? undefined : await findUnfinishedProcedure(hosts, request, Object.keys(first));
   if (unfinished !== undefined) return refuse(request, unfinished);
   const unreached = findUnreachedGoals(buildPackagesInstalledGoals(spec), first);
-  if (unreached.length === 0 || request.mode === 'check' || forbids(listFindingsNotFixedByPackages(given, surveys)))
+  if (unreached.length === 0 || request.mode === 'check' || given.isUpgrade)
     return { surveys, installedPackages: false };
+  const findings = given.classify(listFindingsNotFixedByPackages(given, surveys));
+  if (findings.blocking.length > 0)
+    return { ended: reportFailedPreflight({ request, installedPackages: false }, findings) };
   const printPlan = (): void => {
     request.printer.plan(
       unreached.map((one) => ({ ...one, commands: one.goal.commands(first) })),

@@ -5,7 +5,7 @@ import { isNote, isPreflightWarningCode, type Message } from '../../region/messa
 import type { BootstrapRunContext } from '../request.ts';
 
 /** The findings of the preflight: those that block the run, the accepted warnings, and the notes. */
-type ClassifiedFindings = {
+export type ClassifiedFindings = {
   readonly blocking: readonly Message[];
   readonly accepted: readonly Message[];
   readonly notes: readonly Message[];

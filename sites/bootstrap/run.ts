@@ -90,10 +90,14 @@ async function surveyAndBootstrap(request: PairRequest, file: SitesFile, hosts: 
   const ofDistance = request.upgradePair === undefined ? await surveyDistance(request, spec, hosts) : [];
   const accepted = [...request.acceptedCodes, ...spec.accept];
   const join = (ofSites: readonly Message[]) => [...ofSites.filter(appliesToSite), ...ofWitnesses, ...ofDistance];
-  const survey = await surveyAndInstall(
-    { request, spec, passwords, hosts },
-    (found) => request.upgradePair !== undefined || classifyFindings(join(found), accepted).blocking.length > 0,
-  );
+  const survey = await surveyAndInstall({
+    request,
+    spec,
+    passwords,
+    hosts,
+    isUpgrade: request.upgradePair !== undefined,
+    classify: (found) => classifyFindings(join(found), accepted),
+  });
   if ('ended' in survey) return survey.ended;
   const { surveys, installedPackages } = survey;
   const findings = join(listSurveyFindings(request, spec, surveys));
