@@ -159,6 +159,8 @@ async function byClone(stage: Stage): Promise<void> {
   ]);
   await move.expectRegion(content, [unloggedRows]);
   expectEqual(await readSettings(move.region, from), await readSettings(from, from), 'the settings');
+  const frozen = "select count(*) from pg_file_settings where name ~ '^wal_buffers|(transaction|timestamp)_buffers'";
+  expectEqual(await readValue(move.region, frozen), '0', 'the sizes that the source has computed from shared_buffers');
   expectEqual(
     await readValue(move.region, "current_setting('archive_mode')"),
     'off',

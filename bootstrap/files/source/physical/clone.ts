@@ -10,7 +10,7 @@ import { remarksSchema, type Remark } from '../remarks.ts';
 import { withRoom } from '../room.ts';
 import { serverCopySchema, toClients } from '../server-copy.ts';
 import { listSourceTablespaces, stageLocation } from '../tablespaces.ts';
-import { sourceSettingsName } from './settings-completion.ts';
+import { automaticNames, sourceSettingsName } from './settings-completion.ts';
 
 /**
  * For a role that may only replicate, and so cannot list the tablespaces. Starts a base backup to standard output, which
@@ -24,16 +24,21 @@ export async function findTablespaceObstacle(source: Client): Promise<string | u
     : undefined;
 }
 
-// Only this view has settings that no loaded library defines.
-const customSettingsSql = String.raw`\pset fieldsep '\037'
+// Only pg_file_settings has settings that no loaded library defines. And SHOW ALL does not tell which sizes the server
+// has computed, so these get their default back: they must follow the region's shared_buffers.
+const superuserSettingsSql = String.raw`\pset fieldsep '\037'
 \pset recordsep '\036'
-SELECT name, setting FROM pg_file_settings WHERE name LIKE '%.%' ORDER BY seqno`;
+SELECT name, setting FROM (
+  SELECT name, setting, seqno FROM pg_file_settings WHERE name LIKE '%.%'
+  UNION ALL SELECT name, boot_val, 0 FROM pg_settings
+  WHERE name ~ '${automaticNames.source}' AND boot_val IN ('-1', '0') AND source IN ('default', 'override')
+) s ORDER BY seqno`;
 
 /** A replication connection gets no settings of roles or databases, so SHOW ALL prints those of the server. */
 async function readServerSettings(source: Client, isSuperuser: boolean): Promise<string> {
   const replication = { ...source, connection: `${source.connection} replication=1`, env: { PGOPTIONS: '' } };
   const all = await tryClient(replication, '', ['psql', '-XAtq', '-F', '\x1f', '-R', '\x1e', '-c', 'SHOW ALL']);
-  return `${expectSuccess(all)}\x1e${isSuperuser ? await runSql(source, 'postgres', customSettingsSql) : ''}`;
+  return `${expectSuccess(all)}\x1e${isSuperuser ? await runSql(source, 'postgres', superuserSettingsSql) : ''}`;
 }
 
 /** The service user's call that fills the empty data directory, and verifies each file. */

@@ -62,9 +62,10 @@ function add({ configuration, remarks }: Carrying, settings: readonly Setting[])
 
 const isComplete = ({ source, lost }: Configuration): boolean => source !== undefined && lost.length === 0;
 
-/** The server computes these settings while they have their default. */
-const isAutomatic = (name: string, value = ''): boolean =>
-  ['-1', '0'].includes(value) && /_buffers$|^io_max_concurrency$/.test(name);
+/** The server computes these settings while they are -1 or 0. */
+export const automaticNames = /_buffers$|^io_max_concurrency$/;
+
+const isAutomatic = (name: string, value = ''): boolean => ['-1', '0'].includes(value) && automaticNames.test(name);
 
 async function differsFromFiles(carrying: Carrying, [name, value]: Setting): Promise<boolean> {
   const { configuration } = carrying;
