@@ -48,11 +48,14 @@ function findAddress(node: NodeView, { corosync }: StatusFacts): string | undefi
   return corosync?.nodes.find(({ name }) => isSameNode(name, node.name))?.address;
 }
 
-/** The local server reports its timeline. A primary and the standbys that stream from it have the same one. */
+/**
+ * The local server reports its timeline. A primary and the standbys that stream from it have the same one. A standby
+ * without a WAL receiver knows only the timeline of its last restartpoint, which may be an earlier one.
+ */
 function findTimeline(view: View, node: NodeView, { local, node: name = '' }: StatusFacts): number | undefined {
-  if (local === undefined) return undefined;
+  if (local === undefined || (local.inRecovery && local.missingBytes === undefined)) return undefined;
   const own = findNode(view, name);
-  const sharesTimeline = local.inRecovery ? local.missingBytes !== undefined : isPromoted(own);
+  const sharesTimeline = local.inRecovery || isPromoted(own);
   const isKnown = node === own || (sharesTimeline && (isPromoted(node) || isStreaming(view, node)));
   return isKnown ? local.server.timeline : undefined;
 }

@@ -72,6 +72,12 @@ describe.each([
   });
 });
 
+it('a standby without a WAL receiver reports no timeline, because that of its restartpoint may be outdated', () => {
+  const read = (missingBytes: number | undefined) =>
+    buildRegionState(aView(), { ...facts, node: 'db2', local: { ...standbyState, missingBytes } }).status.nodes[1];
+  expect([read(0)?.timeline, read(undefined)?.timeline]).toEqual([standbyState.server.timeline, null]);
+});
+
 it('the table of the nodes has plain words, and no timeline that is unknown', () => {
   const others = [
     aNodeView('db3'),
