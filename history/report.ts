@@ -35,7 +35,7 @@ function formatEntry(entry: HistoryEntry): string {
     .map(({ phase, tookMs }, n) => (n === 0 ? phase : `${phase} after ${(tookMs / 1000).toFixed(1)} s`))
     .join(', ');
   const rows = [
-    ['Cause', code === undefined ? cause : `${cause} (cfha explain ${code})`],
+    ['Cause', code === undefined || entry.winner !== undefined ? cause : `${cause} (cfha explain ${code})`],
     ['Started by', by],
     ['Phases', phases.length < 2 ? '' : steps],
     ['Lost', loss?.says ?? ''],

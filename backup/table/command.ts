@@ -126,7 +126,7 @@ function formatResult(copied: Outcome, { names, point, table }: Found): string {
       omitted.map(({ what }) => `- ${what}`),
     ),
     ...formatSection(
-      '\n-- To add these, correct the causes above, and paste what you need into psql:',
+      '\n-- If you keep this table, create what the list above names as missing, and paste what you need into psql:',
       listStatements(copied),
     ),
   ].join('\n');

@@ -44,7 +44,7 @@ export const choices = {
     flag: 's3-options',
     isList: true,
     explains: 'The bucket must exist.',
-    asks: 'Options of S3, without the secret',
+    asks: 'Options of S3, without the secret (ca=FILE for a private CA)',
     example: 'endpoint=s3.example.com region=us-east-1 access_key=ID',
     unasked: '',
   },

@@ -86,6 +86,9 @@ async function surveyOrExplain(server: SourceServer, password: string | undefine
   if (!('problem' in found)) return found;
   const place = `${formatUrlHost(server.address)}:${server.port}`;
   err(`cfha: this host cannot read the server at ${place} (${found.problem}), so the file lacks its applications\n`);
+  err(
+    'cfha: the file gets a dump, which needs a downtime. For a move in seconds, admit this host, and run cfha init again\n',
+  );
   return undefined;
 }
 

@@ -89,7 +89,7 @@ export function nextConfirmationStep(view: View, progress: CommandProgress, give
   return endCommand(
     0,
     `${name} is confirmed off; ${describePrimary(findPrimaryNode(view))}`,
-    'for the next step: cfha status',
+    `when ${name} is repaired, switch it on. If it is gone for good, set up a new machine: cfha bootstrap REGION.yaml --replace ${name}`,
   );
 }
 

@@ -10,4 +10,6 @@ it.each([
   const refusal = { kind: 'message', node: 'db2', code: 'INCOMPLETE', text: 'decide', atMs: 0 } as const;
   const entries = findMessageEntries([refusal, { kind: 'promoted', node, atMs: seconds * 1000 }]);
   for (const format of [formatHistory, formatHistoryJson]) expect(format(entries)).toContain(cause);
+  // The explanation is about a region without a primary.
+  expect(formatHistory(entries).includes('cfha explain INCOMPLETE')).toBe(cause === 'decide');
 });
