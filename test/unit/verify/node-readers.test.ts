@@ -57,6 +57,12 @@ test.each([
   await expect(read(exec)).rejects.toThrow(new RegExp(`^${program}.*timed out`));
 });
 
+test('a login that has timed out is reported with that cause', async () => {
+  const exec: Exec = () => Promise.resolve({ code: 124, stdout: '', stderr: '' });
+  const result = await testLogin(exec, { bindir: '/usr/bin', conninfo: 'user=replicator' }, 'db2');
+  expect(result).toEqual({ to: 'db2', ok: false, says: 'no answer within 60 s' });
+});
+
 test('the links of Corosync 3.0 are read', async () => {
   const links = '\t\tnodeid  1:\tlink enabled:1\tlink connected:1\n\t\tnodeid  2:\tlink enabled:1\tlink connected:0\n';
   const found = await readClusterSoftware(printing({ 'corosync-cfgtool': links }), 'ocf:none:pgsql');

@@ -8,9 +8,16 @@ import { reportTest, type ConnectionTest } from './programs.ts';
 
 export type Login = Readonly<{ bindir: string; conninfo: string }>;
 
+/** An overloaded node runs all readers at once, and must not look like one with a wrong password. */
+const [connectSeconds, loginSeconds] = [20, 60];
+
+/** The exit code of timeout(1) when the time is up. */
+const timeoutCode = 124;
+
 export async function testLogin(exec: Exec, login: Login, host: string): Promise<ConnectionTest> {
   try {
     const { code, stderr, failure } = await exec(buildLoginCommand(login, host));
+    if (code === timeoutCode) return reportTest(host, `no answer within ${loginSeconds} s`);
     return reportTest(host, code === 0 ? undefined : (failure ?? stderr.replaceAll('\n', ' ')));
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
@@ -30,8 +37,17 @@ function buildLoginCommand({ bindir, conninfo }: Login, host: string): Command {
     isSecretName(name) ? 'secret' : 'plain',
   );
   const target = formatConninfo({ ...Object.fromEntries(plain), host, dbname: 'replication', replication: 'true' });
-  const argv: Argv = ['timeout', '8', `${bindir}/psql`, '-XAtqw', '-d', target, '-c', 'IDENTIFY_SYSTEM'];
-  const env = { PGPASSWORD: password, PGREQUIREAUTH: '!password,!md5', PGCONNECT_TIMEOUT: '5' };
+  const argv: Argv = [
+    'timeout',
+    String(loginSeconds),
+    `${bindir}/psql`,
+    '-XAtqw',
+    '-d',
+    target,
+    '-c',
+    'IDENTIFY_SYSTEM',
+  ];
+  const env = { PGPASSWORD: password, PGREQUIREAUTH: '!password,!md5', PGCONNECT_TIMEOUT: String(connectSeconds) };
   const command = { argv, env, maxOutputChars: 64 * 1024 };
   if (secret === undefined) return command;
   return {
