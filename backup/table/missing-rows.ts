@@ -29,5 +29,6 @@ export async function describeMissingRows(live: Session, { original, restored }:
   return [
     'To put all rows back that were deleted since, and keep the newer ones, run as the table’s owner:',
     ...statement,
+    'If the DELETE has cascaded, restore those tables to the same point too. At the end, drop the restored tables.',
   ];
 }

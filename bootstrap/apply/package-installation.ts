@@ -71,7 +71,7 @@ async function surveyFreeNodes(given: PackageInstallationInput): Promise<SurveyO
       unreached.map((one) => ({ ...one, commands: one.goal.commands(first) })),
       undefined,
     );
-    const says = `${describeRegion(spec)}: packages are missing, and the other goals can be planned only after their installation; nothing was changed`;
+    const says = `${describeRegion(spec)}: packages are missing, and the other goals can be planned only after their installation; nothing was changed. To see the whole plan first, install them yourself, and run this again`;
     request.printer.end('plan', says, { goals: unreached.length });
   };
   let outcome: SurveyOutcome | undefined;

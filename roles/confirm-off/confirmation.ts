@@ -98,7 +98,7 @@ function findAwaitedEffect(view: View): string | undefined {
   if (primary === undefined)
     return view.siteRole !== 'following' &&
       view.nodes.some((node) => node.role !== undefined && isRecordedEligible(view, node))
-      ? 'a standby is promoted'
+      ? 'Pacemaker’s own attempt to fence has timed out, and a standby is promoted'
       : undefined;
   if (view.vip !== undefined && view.vip.on !== primary.name) return `${primary.name} has the virtual IP`;
   return `${view.resource}-waits-for` in primary.attributes ? 'commits continue' : undefined;

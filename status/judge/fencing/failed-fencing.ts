@@ -123,6 +123,7 @@ export function findPastFencingFailures(view: View, facts: Facts): readonly Prob
   const says = 'pacemaker-fenced does not answer on this node';
   if (facts.isFencerSilent === true)
     return [{ code: 'NOT_MEASURED', answer: 'unknown', says, todo: act('systemctl status pacemaker') }];
+  const member = view.nodes.find(({ online }) => online)?.name;
   return listFailedFencings(facts.fencing)
     .filter((event) => !isBlocking(view, event, facts))
     .map((event) => ({
@@ -130,7 +131,7 @@ export function findPastFencingFailures(view: View, facts: Facts): readonly Prob
       node: event.target,
       answer: 'unsure',
       says: describeFailure(view, event, facts),
-      todo: act(`when the fence device is repaired: pcs stonith history cleanup ${event.target}`),
+      todo: act(`when the fence device is repaired: pcs stonith history cleanup ${event.target}`, member),
     }));
 }
 
