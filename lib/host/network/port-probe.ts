@@ -24,9 +24,14 @@ export function probePort(
       resolve(answer);
     };
     // The time in which this process stalls must not count against the port. So the timeout starts again with the
-    // attempt, and an answer that has arrived already is read first.
-    socket.setTimeout(timeoutMs, () => setImmediate(() => end('silent')));
-    socket.on('connectionAttempt', () => socket.setTimeout(timeoutMs));
+    // attempt, and an answer that has arrived already is read first, be it of the port or of the name's lookup.
+    let verdict: NodeJS.Immediate | undefined;
+    socket.setTimeout(timeoutMs);
+    socket.on('timeout', () => (verdict = setImmediate(() => end('silent'))));
+    socket.on('connectionAttempt', () => {
+      clearImmediate(verdict);
+      socket.setTimeout(timeoutMs);
+    });
     socket.on('error', ({ code }: NodeJS.ErrnoException) => end(code === 'ECONNREFUSED' ? 'refused' : unreachable));
     socket.on('connect', () => end('open'));
   });

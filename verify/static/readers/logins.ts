@@ -4,12 +4,11 @@ import { OperationalError, type Argv, type Command, type Exec } from '../../../l
 import { isSecretName } from '../../../lib/host/secrets/names.ts';
 import { formatConninfo, parseConninfo } from '../../../lib/postgres/client/conninfo.ts';
 import { formatServiceFiles } from '../../../lib/postgres/client/libpq/service-text.ts';
-import { reportTest, type ConnectionTest } from './programs.ts';
+import { connectSeconds, reportTest, type ConnectionTest } from './programs.ts';
 
 export type Login = Readonly<{ bindir: string; conninfo: string }>;
 
-/** An overloaded node runs all readers at once, and must not look like one with a wrong password. */
-const [connectSeconds, loginSeconds] = [20, 60];
+const loginSeconds = 3 * connectSeconds;
 
 /** The exit code of timeout(1) when the time is up. */
 const timeoutCode = 124;

@@ -21,6 +21,7 @@ import { powerQuerySchema, readPowerStates } from './power-states.ts';
 import {
   awaitAll,
   connectionTestSchema,
+  connectSeconds,
   listOf,
   readOutput,
   reportTest,
@@ -138,6 +139,6 @@ async function readNode(exec: Exec, request: NodeRequest): Promise<NodeAnswer> {
 
 async function testPort(host: string, port: number) {
   const isValid = Number.isInteger(port) && port > 0 && port < 65_536;
-  const isOpen = isValid && (await canConnect({ host, port }, 5000));
+  const isOpen = isValid && (await canConnect({ host, port }, connectSeconds * 1000));
   return reportTest(host, isOpen ? undefined : `no connection to TCP port ${port}`);
 }

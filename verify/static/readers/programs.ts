@@ -20,7 +20,8 @@ export const listOf = <Item extends z.ZodType>(item: Item) => z.array(item).read
 export const textsSchema = listOf(z.string());
 export const valuesSchema = recordOf(z.string());
 
-/** An overloaded node runs all readers at once. */
+// A node runs all readers at once. If that overloads it, it must not look like one with a closed port.
+export const connectSeconds = 20;
 const programSeconds = 100;
 
 /**
