@@ -22,20 +22,25 @@ export function formatHistory(entries: readonly HistoryEntry[]): string {
   return entries.length === 0 ? 'no event is recorded in this period\n' : entries.map(formatEntry).join('\n');
 }
 
+/** The explanation of a refusal's code is about a region without a primary, so it does not fit one with a winner. */
+function describeCauseWithCode(entry: HistoryEntry): string {
+  const { code, winner } = entry;
+  return `${describeCause(entry)}${code === undefined || winner !== undefined ? '' : ` (cfha explain ${code})`}`;
+}
+
 function describeCause({ cause, node, winner }: HistoryEntry): string {
   return winner === undefined ? cause : `${node} may have lacked WAL, and has left the promotion to ${winner}`;
 }
 
 function formatEntry(entry: HistoryEntry): string {
-  const { kind, atMs, node, from, code, by, phases, loss } = entry;
-  const cause = describeCause(entry);
+  const { kind, atMs, node, from, by, phases, loss } = entry;
   const duration = calculateDurationMs(entry);
   const nodes = from === undefined || from === node ? node : `${from} to ${node}`;
   const steps = phases
     .map(({ phase, tookMs }, n) => (n === 0 ? phase : `${phase} after ${(tookMs / 1000).toFixed(1)} s`))
     .join(', ');
   const rows = [
-    ['Cause', code === undefined || entry.winner !== undefined ? cause : `${cause} (cfha explain ${code})`],
+    ['Cause', describeCauseWithCode(entry)],
     ['Started by', by],
     ['Phases', phases.length < 2 ? '' : steps],
     ['Lost', loss?.says ?? ''],

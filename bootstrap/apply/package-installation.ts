@@ -66,6 +66,15 @@ async function surveyFreeNodes(given: PackageInstallationInput): Promise<SurveyO
   const findings = given.classify(listFindingsNotFixedByPackages(given, surveys));
   if (findings.blocking.length > 0)
     return { ended: reportFailedPreflight({ request, installedPackages: false }, findings) };
+  return planOrInstall(given, unreached, first);
+}
+
+async function planOrInstall(
+  given: PackageInstallationInput,
+  unreached: readonly UnreachedGoal<SurveysByHost>[],
+  first: SurveysByHost,
+): Promise<SurveyOutcome> {
+  const { request, spec } = given;
   const printPlan = (): void => {
     request.printer.plan(
       unreached.map((one) => ({ ...one, commands: one.goal.commands(first) })),

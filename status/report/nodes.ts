@@ -53,12 +53,17 @@ function findAddress(node: NodeView, { corosync }: StatusFacts): string | undefi
  * without a WAL receiver knows only the timeline of its last restartpoint, which may be an earlier one.
  */
 function findTimeline(view: View, node: NodeView, { local, node: name = '' }: StatusFacts): number | undefined {
-  if (local === undefined || (local.inRecovery && local.missingBytes === undefined)) return undefined;
+  if (local === undefined || lacksReceiver(local)) return undefined;
   const own = findNode(view, name);
   const sharesTimeline = local.inRecovery || isPromoted(own);
-  const isKnown = node === own || (sharesTimeline && (isPromoted(node) || isStreaming(view, node)));
+  const isKnown = node === own || (sharesTimeline && isInStream(view, node));
   return isKnown ? local.server.timeline : undefined;
 }
+
+const lacksReceiver = ({ inRecovery, missingBytes }: NonNullable<StatusFacts['local']>): boolean =>
+  inRecovery && missingBytes === undefined;
+
+const isInStream = (view: View, node: NodeView): boolean => isPromoted(node) || isStreaming(view, node);
 
 const isPromoted = (node: NodeView | undefined): boolean => node?.role === 'Promoted';
 
