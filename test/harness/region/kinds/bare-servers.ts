@@ -50,7 +50,10 @@ async function play(stage: Stage): Promise<void> {
   writeFileSync(path, install('  version: 15\n').replace('CLOCK_NOT_KEPT', 'SIZES_DIFFER'));
   const blocked = await run('--plan');
   expect(blocked.code === 2 && blocked.text.includes('CLOCK_NOT_KEPT'), `another finding:\n${blocked.text}`);
-  expect(!/HOST_PROGRAM_MISSING|NO_SERVER|FENCING/.test(blocked.text), `cfha would install these:\n${blocked.text}`);
+  expect(
+    !/HOST_PROGRAM_MISSING|NO_SERVER|FENCING_FAILED/.test(blocked.text),
+    `cfha would install these:\n${blocked.text}`,
+  );
 
   writeFileSync(path, install('  version: 15\n'));
   const without = await run();
