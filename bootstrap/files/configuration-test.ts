@@ -11,7 +11,7 @@ import { findEntry, makePrivateDirectory, readNames } from '../../lib/host/files
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { buildCallCommand, defineNodeCall, parseCallAnswer } from '../../lib/host/node-calls/call.ts';
-import { OperationalError, type Argv, type Exec, type Result } from '../../lib/host/processes/exec.ts';
+import { OperationalError, timeoutExitCode, type Argv, type Exec, type Result } from '../../lib/host/processes/exec.ts';
 import { describeSystemError } from '../../lib/host/system-error.ts';
 import { parseServerOptions } from '../../lib/postgres/settings/config-files.ts';
 import { getUserName } from '../../node/data/places.ts';
@@ -110,7 +110,7 @@ function createBench(exec: Exec, work: string): Bench {
       cwd: `${work}/data`,
       onErrorOutput: (text) => (log += text),
     });
-    if (result.code === undefined || result.code === 124)
+    if (result.code === undefined || result.code === timeoutExitCode)
       throw new OperationalError(`${basename(argv[0])}: ${result.failure ?? 'timed out'}`);
     return { ...result, log };
   };

@@ -10,7 +10,7 @@ import type { Hosts } from '../../lib/host/hosts.ts';
 import { execAs } from '../../lib/host/identity.ts';
 import { canConnect } from '../../lib/host/network/port-probe.ts';
 import { callWith, defineNodeCall, parseCallAnswer } from '../../lib/host/node-calls/call.ts';
-import type { Exec } from '../../lib/host/processes/exec.ts';
+import { timeoutExitCode, type Exec } from '../../lib/host/processes/exec.ts';
 import { findRunningExecutable } from '../../lib/host/processes/own-executable.ts';
 import { parseJson } from '../../lib/json.ts';
 import { parseTime } from '../../lib/units/time.ts';
@@ -117,13 +117,11 @@ async function inspect(inspection: Inspection): Promise<PlaceFacts> {
   return restore === undefined ? found : { ...found, ...(await planRestore(inspection, restore, found)) };
 }
 
-const timedOutCode = 124;
-
 async function readOwner({ place, exec }: Inspection): Promise<Pick<PlaceFacts, 'mark' | 'foreignUid'>> {
   const { archive, user } = place;
   const file = `${archive}/cfha-archive.json`;
   const { code, stdout } = await execAs(user, exec)({ argv: ['timeout', '20', 'head', '-c', '4096', '--', file] });
-  if (code === 0 || code === timedOutCode) return { mark: parseArchiveIdentity(stdout) };
+  if (code === 0 || code === timeoutExitCode) return { mark: parseArchiveIdentity(stdout) };
   const uid = readFileOwner(file)?.uid ?? findHidingOwner(place);
   return uid === undefined ? {} : { foreignUid: { found: String(uid), wanted: String(user.uid) } };
 }

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { monotonicMs } from '../../../lib/host/clock.ts';
 import { readFirstLine } from '../../../lib/host/files/bounded-read.ts';
 import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
-import type { Exec } from '../../../lib/host/processes/exec.ts';
+import { timeoutExitCode, type Exec } from '../../../lib/host/processes/exec.ts';
 import { limits } from '../../../lib/limits.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import {
@@ -58,8 +58,6 @@ export const fenceProbeSchema = z.array(deviceProbeSchema).readonly();
 type DeviceProbe = z.infer<typeof deviceProbeSchema>;
 
 const callSeconds = 90;
-/** The exit code of timeout(1) for an agent that took longer. */
-export const timeoutExitCode = 124;
 
 /** Returns the request, which has the passwords of the devices. */
 export function buildFenceProbe(

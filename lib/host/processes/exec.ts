@@ -37,6 +37,9 @@ export type Result = {
     'timed out' | 'not found' | 'killed' | `wrote too much output (limit: ${string})` | `not started: ${string}`;
 };
 
+/** The exit code of timeout(1) when the time is up. */
+export const timeoutExitCode = 124;
+
 export function describeOutputExcess(maxChars: number): NonNullable<Result['failure']> {
   return `wrote too much output (limit: ${formatSize(maxChars)})`;
 }

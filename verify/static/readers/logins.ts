@@ -1,6 +1,12 @@
 // Tests the replication login on another node, as the service user. primary_conninfo_opt may have secrets, so these
 // reach psql in no argument.
-import { OperationalError, type Argv, type Command, type Exec } from '../../../lib/host/processes/exec.ts';
+import {
+  OperationalError,
+  timeoutExitCode,
+  type Argv,
+  type Command,
+  type Exec,
+} from '../../../lib/host/processes/exec.ts';
 import { isSecretName } from '../../../lib/host/secrets/names.ts';
 import { formatConninfo, parseConninfo } from '../../../lib/postgres/client/conninfo.ts';
 import { formatServiceFiles } from '../../../lib/postgres/client/libpq/service-text.ts';
@@ -10,13 +16,10 @@ export type Login = Readonly<{ bindir: string; conninfo: string }>;
 
 const loginSeconds = 3 * connectSeconds;
 
-/** The exit code of timeout(1) when the time is up. */
-const timeoutCode = 124;
-
 export async function testLogin(exec: Exec, login: Login, host: string): Promise<ConnectionTest> {
   try {
     const { code, stderr, failure } = await exec(buildLoginCommand(login, host));
-    if (code === timeoutCode) return reportTest(host, `no answer within ${loginSeconds} s`);
+    if (code === timeoutExitCode) return reportTest(host, `no answer within ${loginSeconds} s`);
     return reportTest(host, code === 0 ? undefined : (failure ?? stderr.replaceAll('\n', ' ')));
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;

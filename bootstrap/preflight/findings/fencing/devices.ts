@@ -13,7 +13,8 @@ import { describeExpectedValue, type FenceMetadata } from '../../../../lib/pacem
 import type { RegionContext } from '../../../context.ts';
 import { listSecrets } from '../../../secrets.ts';
 import { listFenceDevices, toPacemakerDevice, type FenceDevice } from '../../../../region/inventory/fence-devices.ts';
-import { timeoutExitCode, type FenceAnswer } from '../../../look/fencing/device-probe.ts';
+import { timeoutExitCode } from '../../../../lib/host/processes/exec.ts';
+import type { FenceAnswer } from '../../../look/fencing/device-probe.ts';
 import type { Message } from '../../../../region/messages.ts';
 import type { RegionSpec } from '../../../../region/file/schema.ts';
 import type { Survey } from '../../../survey/survey.ts';
