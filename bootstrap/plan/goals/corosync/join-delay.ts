@@ -37,7 +37,7 @@ const systemdStartSeconds = 90;
  */
 function waitForUptime(seconds: number): Directives {
   return {
-    ExecStartPre: ['/bin/sh', '-c', `until [ $(cut -d. -f1 /proc/uptime) -ge ${seconds} ]; do sleep 1; done`],
+    ExecStartPre: ['/bin/sh', '-c', `until [ "$(cut -d. -f1 /proc/uptime)" -ge ${seconds} ]; do sleep 1; done`],
     TimeoutStartSec: seconds + systemdStartSeconds,
   };
 }
