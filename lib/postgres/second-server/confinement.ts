@@ -101,7 +101,9 @@ show_with_target() { for path in "$1" "$(as_user realpath -m -- "$1")"; do [ "$p
 mask=$(umask); umask 022
 mount -n -t tmpfs -o mode=755,nosuid confined "$root" || fail 'root may not mount here'
 mkfifo -m 600 "$root/.entered"; mkdir "$root/dev"; mkdir -m 1777 "$root/tmp" "$root/dev/shm"
-for device in /dev/null /dev/zero /dev/random /dev/urandom; do touch "$root$device"; mount -n --bind "$device" "$root$device"; done
+for device in /dev/null /dev/zero /dev/random /dev/urandom; do
+  { touch "$root$device" && mount -n --bind "$device" "$root$device"; } || fail "$device cannot be mounted"
+done
 while [ "$1" != -- ]; do
   [ "$1" != programs ] || installations=$installations$2$newline
   if [ "$1" = write ]; then write "$2" "$3"; shift 3
@@ -114,15 +116,22 @@ is_covered /proc || attach /proc /proc bind,ro
 list_linked_paths | while IFS= read -r linked; do show_entry "$linked"; done
 rm "$root/.entered"; umask "$mask"
 # The sign + keeps chroot from looking up names in the new root.
-exec setpriv --no-new-privs chroot --userspec="+$uid:+$gid" --groups="$groups" "$root" "$@"`;
+exec chroot --userspec="+$uid:+$gid" --groups="$groups" "$root" "$@"`;
 
-/** Returns the start of the command that confines a program of `user`. The words of `listConfinementWords` follow. */
+/**
+ * Returns the start of the command that confines a program of `user`. The words of `listConfinementWords` follow.
+ *
+ * `--no-new-privs` disarms the setuid programs in the view. It also keeps mount in the SELinux domain of the caller,
+ * because mount's own domain may not mount on the files of a tmpfs.
+ */
 export function confinementArgv(user: string): Argv {
   return [
     'unshare',
     '--mount',
     '--net',
     '--propagation=private',
+    'setpriv',
+    '--no-new-privs',
     'sh',
     '-euc',
     confinementScript,
