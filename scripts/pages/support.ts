@@ -56,8 +56,6 @@ cfha knows PostgreSQL 13 to 19. A later version may have changed any file or vie
 - **Enterprise Linux.** No test has EL's own packages, or a kernel that enforces EL's SELinux policy; that policy
   [was read](../internals/coverage.md#what-is-run-and-what-is-read-for-enterprise-linux). The imitations have Debian's versions, whereas EL 8.9 has Pacemaker 2.1.6 and pcs 0.10.17, and
   EL 10 began with PostgreSQL 16. Confined administrators (\`sysadm_t\`), the MLS policy and the boolean \`deny_execmem\` are not supported.
-- **SELinux.** Where Debian's policy is enforced, \`mount\` may not confine a second server. A former primary that needs a crash recovery for
-  its rewind then stays stopped, with \`REJOIN_FAILED\`. Whether EL's policy does the same is not known.
 - **PostgreSQL 13 in mode \`sync\`.** A standby that returns during a regular checkpoint counts as synchronous
   only when that checkpoint has ended. Until then it would not be promoted, and the status says \`PROMOTION_BLOCKED\`. \`CHECKPOINT\` on the
   primary ends the wait. The cause: version 13 does not show whether its checkpointer has read the configuration.
