@@ -9,6 +9,7 @@ import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync,
 import { basename, join } from 'node:path';
 import type { Writable } from 'node:stream';
 import { build, type BuildOptions, type Metafile, type Plugin } from 'esbuild';
+import { compilerFlags } from '../lib/host/processes/v8-flags.ts';
 import { agentPath, executablePath } from '../region/inventory/paths.ts';
 import { buildAliasScript, buildLauncherScript } from '../meta/launcher.ts';
 import { buildRecordName, findBuildFolder, listPackageFolders, type BuildRecord } from '../packaging/build-record.ts';
@@ -175,8 +176,8 @@ try {
         ...reserveCodeCaches(workFolder),
       },
       disableExperimentalSEAWarning: true,
-      // The agent runs too briefly to profit from V8's baseline compiler, and starts faster with fewer V8 threads.
-      execArgv: ['--v8-pool-size=1', '--no-sparkplug', '--disable-sigusr1', '--no-rehash-snapshot'],
+      // The agent starts faster with fewer V8 threads.
+      execArgv: ['--v8-pool-size=1', ...compilerFlags, '--disable-sigusr1', '--no-rehash-snapshot'],
       // Ignores NODE_OPTIONS: the caller's environment must not change a program that runs as root.
       execArgvExtension: 'none',
     }),
