@@ -1,6 +1,7 @@
 // Runs a look on a host, and tells a host that is lost from a look that has failed.
 import { findConnectionError, type Hosts } from '../../lib/host/hosts.ts';
 import { parseCallAnswer, type buildCallCommand, type NodeCall } from '../../lib/host/node-calls/call.ts';
+import { timeoutExitCode } from '../../lib/host/processes/exec.ts';
 import type { Message } from '../../region/messages.ts';
 
 /**
@@ -8,7 +9,7 @@ import type { Message } from '../../region/messages.ts';
  * It applies on the node, so that the look does not keep the node's lock.
  */
 const limitSeconds = 180;
-const timeoutCodes = [124, 137];
+const timeoutCodes = [timeoutExitCode, 137];
 
 /** Throws `OperationalError` if the look has failed. */
 export async function takeLook<Answer>(
