@@ -51,7 +51,7 @@ async function play(stage: Stage): Promise<void> {
   const blocked = await run('--plan');
   expect(blocked.code === 2 && blocked.text.includes('CLOCK_NOT_KEPT'), `another finding:\n${blocked.text}`);
   expect(
-    !/HOST_PROGRAM_MISSING|NO_SERVER|FENCING_FAILED/.test(blocked.text),
+    !/HOST_PROGRAM_MISSING|NO_SERVER|FENCING(?!_UNCHECKED_TLS)/.test(blocked.text),
     `cfha would install these:\n${blocked.text}`,
   );
 
