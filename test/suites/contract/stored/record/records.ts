@@ -2,7 +2,10 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { buildVariable, ownBuild } from '../../../../../lib/host/node-calls/protocol.ts';
+import type { Argv } from '../../../../../lib/host/processes/exec.ts';
 import type { attributes } from '../../../../../meta/attributes.ts';
+import { answerFromRecording } from '../../../../unit/history/recording.ts';
 import * as given from '../contents.ts';
 import { call, load } from './release-code.ts';
 
@@ -21,18 +24,13 @@ export async function writeRecords(tree: string): Promise<void> {
 
 /** Lets the release save the history of a recorded failover. Returns the entries that the release sees. */
 export async function writeHistory(tree: string): Promise<unknown> {
-  const stdout = readFileSync(join(tree, 'test/recordings/history/2.1.5-plug/db2.txt'), 'utf8');
+  const recording = readFileSync(join(tree, 'test/recordings/history/2.1.5-plug/db2.txt'), 'utf8');
   const source = { view: { resource, vip: { id: 'pgvip' } }, node: 'db2' };
-  const history = await call(
-    tree,
-    ['history/recorder/saved-history.ts#readOwnHistory', 'operate/recorder/saved-history.ts#readOwnHistory'],
-    source,
-    0,
-    () => ({
-      code: 0,
-      stdout,
-    }),
-  );
+  const exec = ({ argv }: { argv: Argv }) => ({
+    code: 0,
+    stdout: answerFromRecording(recording, argv.slice(argv.indexOf('nice') + 1)),
+  });
+  const history = await call(tree, 'history/recorder/saved-history.ts#readOwnHistory', source, 0, exec);
   const { entries, save } = history as { entries: unknown; save: () => void };
   save();
   return entries;
@@ -49,9 +47,11 @@ const stepLists = {
  * each kind.
  */
 export async function writeProcedures(tree: string, spec: unknown): Promise<object> {
-  const run = (_node: string, { argv: [program = '', ...args] }: { argv: readonly string[] }) => ({
+  // The record is written by a node call, which must reach the executable of this release.
+  const env = { PATH: `${join(tree, 'dist')}:/usr/bin:/bin`, [buildVariable]: ownBuild };
+  const run = (_node: string, { argv: [program, ...args], input }: { argv: Argv; input?: string }) => ({
     code: 0,
-    stdout: execFileSync(program, args, { encoding: 'utf8' }),
+    stdout: execFileSync(program, args, { encoding: 'utf8', env, input }),
   });
   const region = { spec, hosts: { run }, report: () => undefined };
   const file = String(await load(tree, 'update/procedure.ts#procedureFile'));
