@@ -10,8 +10,11 @@ import type { SideEffects } from './apply/goal-loop.ts';
 
 /** The options of one run of `cfha bootstrap`, `cfha apply`, `cfha adopt` or `cfha upgrade-cfha`. */
 export type BootstrapRequest = {
-  /** The region file: its name for messages, its text, and the directory to which its paths are relative. */
-  readonly file: { readonly name: string; readonly text: string; readonly folder: string };
+  /**
+   * The region file: its name for messages, its text, and the directory to which its paths are relative. `content`: its
+   * keys, once the missing ones have their values.
+   */
+  readonly file: Readonly<{ name: string; text: string; folder: string; content?: unknown }>;
   /**
    * `apply` changes the nodes. `check` only prints how they differ from the region file. `plan` also prints the
    * commands that would correct the differences, without running them.

@@ -34,7 +34,8 @@ import { selectServerVersion } from '../region/inventory/node-layout.ts';
 import { listCheckNotes, probeAndCheckPorts, probeChanges, probeRunningCluster } from './preflight/probes.ts';
 import { listGoals } from './plan/plan.ts';
 import { isRegionBuilt, listRegionFindings, type PreflightInput } from './preflight/preflight.ts';
-import { parseRegionFile, type RegionFile } from '../region/file/region-file.ts';
+import { settleMissingKeys, type SettledFile } from './missing-keys.ts';
+import { parseRegionFile } from '../region/file/region-file.ts';
 import type { RegionSpec } from '../region/file/schema.ts';
 import { acceptableCodes, type Message } from '../region/messages.ts';
 import { createSideEffects } from './apply/side-effects.ts';
@@ -65,10 +66,26 @@ export async function bootstrapRegion(request: BootstrapRequest): Promise<ExitCo
   request.printer.activity('reading the state of the nodes');
   const hosts = connectHosts(read.spec, request.file.folder, selectConnectionMode(request.mode !== 'apply'));
   try {
-    return await surveyAndBootstrap(request, read, hosts);
+    const settled = await settleMissingKeys(read, hosts);
+    if ('problems' in settled) {
+      request.printer.problems(request.file.name, settled.problems);
+      return 2;
+    }
+    if (settled.unwritten.length > 0 && settled.silent.length === 0 && appliesWholeFile(request)) {
+      request.printer.messages(`${request.file.name}: nothing was changed`, settled.unwritten);
+      return 2;
+    }
+    const file = { ...request.file, content: settled.file.parsed.value };
+    return await surveyAndBootstrap({ ...request, file }, settled, hosts);
   } finally {
     await hosts.close();
   }
+}
+
+/** The other runs go on with what the region has today: they compare, repair, or finish what a file has begun. */
+function appliesWholeFile({ mode, upgrade, replaced, adoption, move }: BootstrapRequest): boolean {
+  if (mode === 'check' || upgrade !== undefined || replaced !== undefined || adoption === 'release') return false;
+  return move !== 'cutover' && move !== 'abort';
 }
 
 /** Returns a problem for each unknown code in --accept, and for a wrong node in --replace or --remove. */
@@ -89,7 +106,7 @@ export function findOptionProblems(
 
 async function surveyAndBootstrap(
   request: BootstrapRequest,
-  { spec, passwords, certificates, locateKey }: RegionFile,
+  { file: { spec, passwords, certificates, locateKey }, silent }: SettledFile,
   hosts: Connections,
 ): Promise<ExitCode> {
   const accepted = [...request.acceptedCodes, ...spec.accept];
@@ -104,7 +121,12 @@ async function surveyAndBootstrap(
   if ('ended' in survey) return survey.ended;
   const { surveys, installedPackages } = survey;
   const usable = selectUsableHosts(surveys);
-  const findings = listSurveyFindings(request, spec, surveys);
+  // The survey reports a host that is still silent. One that is back may have the region, with other values.
+  const returned = silent.filter(({ host }) => usable.some((one) => one.host === host));
+  const findings = [
+    ...listSurveyFindings(request, spec, surveys),
+    ...returned.map((one): Message => ({ code: 'HOST_LOST', ...one })),
+  ];
   const context = buildContextFromSurveys(
     {
       spec,

@@ -1,4 +1,5 @@
 // Derives a region file from a running cluster, for `cfha init --from-cluster`.
+import { trustsCfhaCa } from '../region/file/safe-defaults.ts';
 import { findRegionVips } from '../lib/pacemaker/layout/region-vips.ts';
 import { readEffectiveMeta } from '../lib/pacemaker/layout/resources.ts';
 import { derivePreferenceKey, deriveReadersKey } from './placement-keys.ts';
@@ -55,7 +56,9 @@ export function deriveRegionFile(running: RunningCluster): DerivedFile | { probl
       vip: { ...deriveVipKeys(parts.vip, running, ['address']), ...deriveReadersKey(running.configuration) },
       cluster: deriveClusterKeys(parts, running),
       fencing: deriveFencingKeys(fences, running),
-      ...(usesCfhaCa(database) ? { tls: { issue: 'internal' } } : {}),
+      tls: trustsCfhaCa(database.attributes) ? { issue: 'internal' } : 'none',
+      // Only a region of cfha can have backups by cfha, and their keys are not in the CIB.
+      ...(isOwnAgent(database.agent) ? {} : { backup: 'none' }),
       postgres: derivePostgresKeys(parts, running),
       agent: deriveAgentKeys(database),
       ...deriveTurnOffKey(database),
@@ -119,13 +122,13 @@ function listNotes(
     ...(fences.length === 0 ? ['The cluster has no fence device, so its data are not safe. Set fencing.'] : []),
     ...(isOwnAgent(database.agent)
       ? [
-          'If the region has the keys backup, postgres.archive, postgres.memory or postgres.wal, add them: they are not derived.',
+          'Add the key backup, and postgres.archive, postgres.memory or postgres.wal if the region has them: they are not derived.',
         ]
       : []),
     ...listFencingNotes(fences),
     ...listQuorumNotes(running),
     ...listDatabaseNotes(running.server?.databases ?? []),
-    ...(usesCfhaCa(database)
+    ...(trustsCfhaCa(database.attributes)
       ? [
           'The region has TLS. Copy the folder of its CA into the directory of this file, or set nodes[].tls instead of tls.',
         ]
@@ -158,11 +161,6 @@ function listDatabaseNotes([first, ...others]: readonly Database[]): string[] {
 function deriveTurnOffKey(database: NamedResource): object {
   const names = listTurnedOff(readEffectiveMeta(database, {}));
   return names.length === 0 ? {} : { turn_off: names };
-}
-
-/** Whether standbys verify the primary's certificate against the CA certificate that cfha has installed. */
-function usesCfhaCa({ attributes }: NamedResource): boolean {
-  return attributes['primary_conninfo_opt']?.includes('/.cfha/ca.pem') === true;
 }
 
 /**

@@ -69,6 +69,14 @@ export const preflightErrors = {
     `this copy has missed a change by ${r.by} at ${r.time}, and would undo it: ${r.change}`,
     'Get the present region file (git pull, or cfha applied REGION.yaml >present.yaml), secrets and certificates. To undo the change on purpose, add --allow-undo.',
   ],
+  KEY_MISSING: (r: { key: string; line: string }): MessageText => [
+    `the file has no key ${r.key}, and what runs today differs from what a new file gets without it`,
+    `To keep what runs today, add the line ${r.line}.`,
+  ],
+  BACKUP_UNDECIDED: (_: object): MessageText => [
+    'the file does not say where backups go',
+    'Add the key backup (docs/operate/backup.md). To run without backups by cfha, add the line "backup: none".',
+  ],
   PLAN_CHANGED: (_: object): MessageText => [
     'the region has changed since the plan was shown',
     'Run the same command again, and read the new plan.',

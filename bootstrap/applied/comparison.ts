@@ -20,6 +20,7 @@ import type { Difference } from '../../lib/changes/difference.ts';
 import { compareFiles, nameKey, parseContent } from './file-differences.ts';
 import { readPresentFiles, type PresentFile } from './present-files.ts';
 import { hideSecretValues } from '../../region/file/public-file.ts';
+import { completeRecordedFile } from '../../region/file/safe-defaults.ts';
 import { compareSecret, listSecretPlaces, listSourcedSecrets, type NamedSecret, type SecretState } from './secrets.ts';
 import { parseChosenSettings } from './settings.ts';
 import { locateStamp, readStamp, sealSecret, type Stamp } from './stamp.ts';
@@ -65,10 +66,11 @@ export async function compareWithRegion(run: ReviewedRun, facts: Facts): Promise
   const settingsFile = files.find(
     ({ path, present, wanted }) => path === settingsFilePath(context.layout) && present !== wanted,
   );
-  const content = parseContent(file.text);
+  const content = file.content ?? parseContent(file.text);
   const { content: wanted, hidden } = hideSecretValues(content, listSecrets(context));
   const text = entries.findLast(({ regionFile }) => regionFile !== undefined)?.regionFile;
-  const applied = text === undefined ? guessAppliedFile(context, content, settingsFile) : parseContent(text);
+  const applied =
+    text === undefined ? guessAppliedFile(context, content, settingsFile) : completeRecordedFile(parseContent(text));
   const stamp = readStamp(locateStamp(file.folder, context.spec.region));
   const folder = `${hostname()}:${realPath(file.folder)}`;
   const places = listSecretPlaces(context, facts, files);

@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { findValueAt, parseYaml } from '../../lib/config-file/yaml-file.ts';
 import { addApplicationKeys } from '../../region/file/application-keys.ts';
+import { omitTurnedOff } from '../../region/file/consistency/untyped-values.ts';
 import { regionFileSchema } from '../../region/file/schema.ts';
 import type { KeyPath } from '../../region/file/secret-paths.ts';
 import { isListKey, type Difference } from '../../lib/changes/difference.ts';
@@ -92,7 +93,7 @@ const listMeanings = (file: unknown): readonly Leaf[] =>
 
 /** Returns the values as the files spell them. A default that is written out, or another unit, is no difference. */
 export function compareFiles(applied: unknown, wanted: unknown): readonly Difference[] {
-  const [former, next] = [listLeaves(applied), listLeaves(wanted)];
+  const [former, next] = [listLeaves(omitTurnedOff(applied)), listLeaves(omitTurnedOff(wanted))];
   const meanings = [applied, wanted].map(listMeanings);
   const meansSame = ({ key }: Difference): boolean => {
     const [old = [], now] = meanings.map((leaves) => selectBelow(leaves, key));

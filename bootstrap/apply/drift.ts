@@ -1,11 +1,13 @@
 // Finds how a running region differs from its region file (drift), for `cfha verify`. The comparison is the same as
 // that of `cfha bootstrap --check`: it checks each goal that bootstrap establishes.
+import { formatProblem } from '../../lib/config-file/yaml-file.ts';
 import { fingerprintFile } from '../../lib/host/files/transfer.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
 import { selectUsableHosts, buildContextFromSurveys } from '../preflight/usable-hosts.ts';
 import { surveyNodes } from '../look/preflight-scripts.ts';
+import { settleMissingKeys } from '../missing-keys.ts';
 import { separateOffers } from '../defaults/offers.ts';
 import { formatMessage } from '../../region/messages.ts';
 import { listOwnerNotes } from '../preflight/findings/databases.ts';
@@ -24,12 +26,17 @@ const listLines = (unreached: readonly UnreachedGoal[]): readonly string[] =>
   unreached.flatMap(({ goal, lacks }) => lacks.map((lack) => `${goal.id}: ${lack}`));
 
 /** The nodes must have this cfha's executable, unless cfha runs from its sources and none is built. */
-export async function findDrift(
-  file: Pick<RegionFile, 'spec' | 'passwords' | 'certificates'>,
-  hosts: Hosts,
-): Promise<Differences> {
+export async function findDrift(written: RegionFile, hosts: Hosts): Promise<Differences> {
+  const settled = await settleMissingKeys(written, hosts);
+  if ('problems' in settled) return { drift: settled.problems.map(formatProblem) };
+  const { spec, passwords, certificates } = settled.file;
   const path = findOwnExecutable();
-  const given = { ...file, executable: path === undefined ? undefined : await fingerprintFile(path) };
+  const given = {
+    spec,
+    passwords,
+    certificates,
+    executable: path === undefined ? undefined : await fingerprintFile(path),
+  };
   const usable = selectUsableHosts(await surveyNodes(given.spec, hosts));
   const context = buildContextFromSurveys(given, usable);
   if ('code' in context || usable.length < given.spec.nodes.length) return { drift: undefined };

@@ -101,6 +101,12 @@ export function mappingOrShortForm<T>(keys: z.ZodType<T>, shortForms: readonly z
   return registerExpectedValue(z.union([keys, ...shortForms], { error: must }), must);
 }
 
+/** Returns the Zod type of a mapping that the word `none` turns off. `none` is parsed as a missing key. */
+export function mappingOrNone<T>(keys: z.ZodType<T>) {
+  const none = z.literal('none').transform(() => undefined);
+  return mappingOrShortForm<T | undefined>(keys, [none], 'a mapping, or none').optional();
+}
+
 function describeUnknownKey(given: unknown, known: readonly string[]): string {
   const meant = (Array.isArray(given) ? given : [])
     .slice(0, known.length)

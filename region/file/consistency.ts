@@ -12,6 +12,7 @@ import { findAddressProblems } from './consistency/addresses.ts';
 import { findFencingProblems, findPowerOnProblems, findSbdProblems } from './consistency/fencing.ts';
 import { findWatchdogProblems } from './consistency/watchdog.ts';
 import {
+  omitTurnedOff,
   toList,
   toMapping,
   toText,
@@ -32,7 +33,7 @@ import { findNodeRoleProblems } from './consistency/node-roles.ts';
  * Returns all contradictions between keys of a region file. `file`: the parsed YAML, whose types are not checked yet.
  */
 export function findConsistencyProblems(file: unknown): Problem[] {
-  const top = toMapping(file);
+  const top = omitTurnedOff(file);
   const nodes: UnvalidatedNode[] = toList(top['nodes']).map((node, index) => ({
     index,
     name: toText(toMapping(node)['name']),
@@ -200,7 +201,7 @@ function findSynchronousStandbyProblems(replication: UntypedMapping, nodes: numb
   if (typeof given !== 'number') return [];
   const path = 'postgres.replication.synchronous_standbys';
   const problem = (expected: string): Problem[] => [{ path, given: String(given), expected }];
-  if (replication['mode'] !== 'sync') return problem('nothing, or mode: sync as well');
+  if (replication['mode'] === 'async') return problem('nothing, or mode: sync as well');
   return nodes > 0 && given >= nodes ? problem(`at most the number of standbys, ${String(nodes - 1)}`) : [];
 }
 

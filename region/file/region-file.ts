@@ -15,6 +15,9 @@ export type RegionFile<S = RegionFileSpec> = {
   readonly spec: S;
   readonly passwords: Passwords;
   readonly certificates: Certificates;
+  /** The keys as the file has them, and the directory at which its paths start. */
+  readonly parsed: ParsedYaml;
+  readonly folder: string;
   /** Returns where a key is in the region file, such as `line 31, column 15`. */
   readonly locateKey: (path: string) => string;
 };
@@ -37,7 +40,18 @@ export function parseRegionFile(
 /** Parses a region file, and opens none of the files that it names. */
 export function parseRegionSpec(text: string): Pick<RegionFile, 'spec'> | { problems: Problem[] } {
   const parsed = parseYaml(text, regionFileSchema);
-  if ('problems' in parsed) return parsed;
+  return 'problems' in parsed ? parsed : checkRegionSpec(parsed);
+}
+
+/** Returns the file with more keys, which name no further password. */
+export function replaceContent(file: RegionFile, value: unknown): RegionFile | { problems: Problem[] } {
+  const parsed = { ...file.parsed, value };
+  const read = checkRegionSpec(parsed);
+  if ('problems' in read) return read;
+  return { ...file, parsed, spec: read.spec, certificates: readCertificates(read.spec, file.folder) };
+}
+
+function checkRegionSpec(parsed: ParsedYaml): Pick<RegionFile, 'spec'> | { problems: Problem[] } {
   const result = regionFileSchema.safeParse(addApplicationKeys(parsed.value));
   const problems = [...listSchemaProblems(result, parsed.value), ...findConsistencyProblems(parsed.value)];
   return result.success && problems.length === 0 ? { spec: result.data } : { problems: parsed.placed(problems) };
@@ -79,6 +93,8 @@ export function completeRegionFile<S extends RegionSpec>(
     spec: result.data,
     passwords: { ...passwords, ...copy },
     certificates: readCertificates(result.data, folder),
+    parsed,
+    folder,
     locateKey,
   };
 }

@@ -24,6 +24,7 @@ import {
   integer,
   key,
   mapping,
+  mappingOrNone,
   oneOf,
   passwordSourceSchema,
   text,
@@ -97,9 +98,9 @@ export const regionFileSchema = mapping({
     'none: one of two nodes continues alone (`two_node`), more nodes need a majority',
   ),
   tls: key(
-    tlsSchema.optional(),
-    'encrypts all connections to PostgreSQL over the network, with certificates that cfha issues ([TLS](build/access-and-tls.md#tls))',
-    'connections are encrypted only with `nodes[].tls`',
+    mappingOrNone(tlsSchema),
+    'encrypts all connections to PostgreSQL over the network, with certificates that cfha issues ([TLS](build/access-and-tls.md#tls)); with `none`, rows cross the network in clear text',
+    '`{ issue: internal }`, unless the nodes have their own certificates',
   ),
   cluster: key(
     mapping({
@@ -184,9 +185,9 @@ export const regionFileSchema = mapping({
   ),
   backup: forService(
     key(
-      regionBackupSchema.optional(),
-      'a daily base backup, and a weekly trial restore ([backups](operate/backup.md)); needs `backup.repository` or `postgres.archive`',
-      'cfha takes no backups',
+      mappingOrNone(regionBackupSchema),
+      'a daily base backup, and a weekly trial restore ([backups](operate/backup.md)); needs `backup.repository` or `postgres.archive`; with `none`, cfha takes no backups',
+      'bootstrap refuses the file',
     ),
   ),
   maintenance: forService(

@@ -34,6 +34,13 @@ const archiveSchema = mapping({
   ),
 });
 
+const { replication } = postgres.shape;
+const asynchronous = key(oneOf(['async', 'sync']).default('async'), 'a pair replicates asynchronously', 'async');
+const postgresSchema = mapping({
+  ...postgres.shape,
+  replication: key(mapping({ ...replication.shape, mode: asynchronous }), 'streaming replication'),
+});
+
 export const sitesFileSchema = mapping({
   pair: key(
     text('a name for the pair: letters, digits, - and _, at most 15', /^[A-Za-z0-9][A-Za-z0-9_-]{0,14}$/),
@@ -56,7 +63,7 @@ export const sitesFileSchema = mapping({
   tls,
   firewall,
   storage,
-  postgres,
+  postgres: key(postgresSchema, 'PostgreSQL and the application’s database'),
   monitoring,
   backup,
   maintenance,

@@ -39,8 +39,6 @@ export type DrillOptions = ReportPaths &
     readonly noLoss: boolean;
   };
 
-type RegionFileContent = Pick<RegionFile, 'spec' | 'passwords' | 'certificates'> & { readonly folder: string };
-
 export function listDrillsCommand({ out }: Pick<Output, 'out'>): VerifyExitCode {
   out(formatDrillList(regionDrills));
   return 0;
@@ -67,7 +65,7 @@ export async function runDrillsCommand(options: DrillOptions, terminal: DrillTer
   }
 }
 
-type RegionWithDrills = RegionFileContent & { readonly drills: readonly RegionDrill[]; readonly hosts: Connections };
+type RegionWithDrills = RegionFile & { readonly drills: readonly RegionDrill[]; readonly hosts: Connections };
 
 async function verifyWithDrills(
   options: DrillOptions,
@@ -109,12 +107,12 @@ function selectGapAndLossLimits(
 }
 
 /** Returns the differences between the region and its region file. */
-function readDrift({ spec, passwords, certificates, folder }: RegionFileContent): Promise<Differences> {
-  const hosts = connectHosts(spec, folder, selectConnectionMode(true));
-  return findDrift({ spec, passwords, certificates }, hosts).finally(hosts.close);
+function readDrift(file: RegionFile): Promise<Differences> {
+  const hosts = connectHosts(file.spec, file.folder, selectConnectionMode(true));
+  return findDrift(file, hosts).finally(hosts.close);
 }
 
-function buildDatabaseTarget({ spec, passwords, certificates }: RegionFileContent, host: string): DatabaseTarget {
+function buildDatabaseTarget({ spec, passwords, certificates }: RegionFile, host: string): DatabaseTarget {
   const { port, database } = spec.postgres;
   const weakest =
     passwordMethods.find((method) => method === listAgentParameters(spec)['password_auth']) ?? 'scram-sha-256';
@@ -130,7 +128,7 @@ function buildDatabaseTarget({ spec, passwords, certificates }: RegionFileConten
   };
 }
 
-function createDrillContext(region: RegionFileContent, hosts: Hosts, terminal: Terminal): DrillContext {
+function createDrillContext(region: RegionFile, hosts: Hosts, terminal: Terminal): DrillContext {
   return {
     hosts,
     isInterrupted: terminal.stopping,

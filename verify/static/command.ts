@@ -106,7 +106,7 @@ export function readRegionFile(file: string, err: Terminal['err']) {
   }
   const folder = dirname(resolve(file));
   const spec = parseRegionFile(read.text, folder);
-  if (!('problems' in spec)) return { ...spec, folder };
+  if (!('problems' in spec)) return spec;
   for (const problem of spec.problems)
     err(`cfha: ${file}: ${formatProblem(problem)}
 `);

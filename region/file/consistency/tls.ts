@@ -3,7 +3,7 @@
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';
 import { toList, toMapping, type UntypedMapping } from './untyped-values.ts';
 
-const listNodeCertificates = (top: UntypedMapping): unknown[] =>
+export const listNodeCertificates = (top: UntypedMapping): unknown[] =>
   toList(top['nodes']).map((node) => toMapping(node)['tls']);
 
 /** Whether a region file has `tls` or `nodes[].tls`. */

@@ -26,3 +26,10 @@ export type UnvalidatedNode = {
   readonly address: string | undefined;
   readonly second: string | undefined;
 };
+
+/** Returns the top level of a region file without `tls: none` and `backup: none`, which ask for nothing. */
+export function omitTurnedOff(file: unknown): UntypedMapping {
+  const isTurnedOff = ([name, value]: [string, unknown]): boolean =>
+    value === 'none' && ['tls', 'backup'].includes(name);
+  return Object.fromEntries(Object.entries(toMapping(file)).filter((entry) => !isTurnedOff(entry)));
+}

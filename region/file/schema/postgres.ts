@@ -27,9 +27,9 @@ import {
 
 const replicationSchema = mapping({
   mode: key(
-    oneOf(['async', 'sync']).default('async'),
-    'replication mode; with `sync` commits wait for a standby',
-    'async',
+    oneOf(['async', 'sync']).default('sync'),
+    'replication mode; with `sync` commits wait for a standby; with `async` the loss of a node loses the last commits',
+    'sync',
   ),
   synchronous_standbys: key(
     integer(1, 4).optional(),

@@ -3,6 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expectNoChange } from '../region/node-contents.ts';
+import { dropReplacedLines } from '../region/region-file.ts';
 import { begin, type Stage, type State } from '../region/stage.ts';
 import type { RegionCase } from '../suite/on-testbed.ts';
 import { expect } from '../waiting.ts';
@@ -29,7 +30,7 @@ async function provoked(stage: Stage, from: State, all: readonly Provocation[]):
   }
   const path = join(stage.region.folder, 'provoked.yaml');
   writeFileSync(join(stage.region.folder, 'pasted.password'), 'pasted-secret \r\n', { mode: 0o600 });
-  writeFileSync(path, edited(stage.region.text, all));
+  writeFileSync(path, dropReplacedLines(edited(stage.region.text, all)));
   const bootstrap = () => stage.on('admin', [stage.cfha, 'bootstrap', path, '--json']);
   const { code, stdout, stderr } = await expectNoChange(stage, from, bootstrap);
   expect(code === 2, `exit code ${String(code)}, not 2:\n${stdout}${stderr}`);

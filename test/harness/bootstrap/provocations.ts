@@ -844,6 +844,8 @@ export const ofNodeChanges = ['NODE_CHANGE_BLOCKED', 'FORMER_ADDRESS_USED'] as c
 /** Findings that need no host: provoked in test/unit/. */
 export const ofUnitTests = [
   'FILE_OUTDATED',
+  'KEY_MISSING',
+  'BACKUP_UNDECIDED',
   'FENCING_SHARED',
   'FENCING_SLOW_ANSWER',
   'FIREWALL_DIFFERS',

@@ -68,6 +68,8 @@ ${nodes.join('\n')}
 ssh: { user: root, identity: ${testbed.layout.key} }
 vip: { address: ${vipAddress}, prefix: ${prefixLength} }
 cluster: { failover: ${failover} }
+tls: none
+backup: none
 fencing:
   agent: fence_vmware_soap
   options: { ip: ${switchAddress}, username: cfha, ssl_insecure: 1 }
@@ -82,4 +84,11 @@ agent:
 # The nodes share the clock of this machine.
 accept: [CLOCK_NOT_KEPT]
 `;
+}
+
+/** Drops the lines `tls: none` and `backup: none` of the usual file where a test has added these keys. */
+export function dropReplacedLines(text: string): string {
+  const hasTls = /^tls:(?! none)|tls: \{ ca:/m.test(text);
+  const withTls = hasTls ? text.replace(/^tls: none\n/m, '') : text;
+  return /^backup:(?! none)/m.test(text) ? withTls.replace(/^backup: none\n/m, '') : withTls;
 }

@@ -12,7 +12,7 @@ import { must } from '../testbed/processes.ts';
 import type { Outcome, RunOptions, RunningClient, Testbed } from '../testbed/testbed.ts';
 import { openTestbed } from '../testbed/testbed.ts';
 import { expect, waitUntil } from '../waiting.ts';
-import { writeRegionFile, type Kind, type RegionFile } from './region-file.ts';
+import { dropReplacedLines, writeRegionFile, type Kind, type RegionFile } from './region-file.ts';
 import { readCrmMon, unhealthy, type Seen } from './seen.ts';
 
 const built = join(root, 'dist/cfha');
@@ -98,7 +98,8 @@ export function findDebianPaths(major: number): Paths {
 }
 
 /** Writes another region file beside the first one. The returned stage has it as its region file. */
-export function withRegionFile(stage: Stage, name: string, text: string): Stage {
+export function withRegionFile(stage: Stage, name: string, edited: string): Stage {
+  const text = dropReplacedLines(edited);
   const path = join(stage.region.folder, name);
   writeFileSync(path, text);
   const bootstrap: Stage['bootstrap'] = (...more) => stage.on('admin', [stage.cfha, 'bootstrap', path, ...more]);

@@ -184,7 +184,7 @@ describe('a region file of a running cluster', () => {
     const text = cib.replace('password=geheim', 'sslmode=verify-full sslrootcert=/var/lib/postgresql/.cfha/ca.pem');
     const made = deriveRegionFile(running({ configuration: parseCibConfiguration(text) }));
     expect(made).toMatchObject({ file: { tls: { issue: 'internal' } } });
-    expect(deriveRegionFile(running())).not.toMatchObject({ file: { tls: expect.anything() } });
+    expect(deriveRegionFile(running())).toMatchObject({ file: { tls: 'none', backup: 'none' } });
   });
 
   it('can be read when the passwords are there', () => {

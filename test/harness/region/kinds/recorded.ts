@@ -14,7 +14,7 @@ export const recordedRegion = {
     hosts: { db1: 'dc1-db1-vm', db2: 'dc1-db2-vm' },
   },
   postgres: {
-    replication: { user: 'replicator', password: { file: 'replication.password' } },
+    replication: { mode: 'async', user: 'replicator', password: { file: 'replication.password' } },
     database: { name: 'vmdb_production', owner: 'cloudforms', password: { file: 'owner.password' } },
     clients: ['10.77.0.0/24'],
   },

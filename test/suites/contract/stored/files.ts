@@ -2,13 +2,22 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseRegionFile } from '../../../../region/file/region-file.ts';
+import { parseRegionFile, replaceContent } from '../../../../region/file/region-file.ts';
+import { addMissingKeys } from '../../../../region/file/safe-defaults.ts';
 import { parseFeedSpec } from '../../../../feed/file/feed-file.ts';
 import { parseSitesFile } from '../../../../sites/bootstrap/sites-file.ts';
 import { parsePairSpec } from '../../../../sites/config/pair-file.ts';
 import { readBuiltRegions, readStored, storedEnvironment } from '../../../harness/packages/stored.ts';
 
-const readers = { region: parseRegionFile, global: parsePairSpec, sites: parseSitesFile, feed: parseFeedSpec };
+/** Reads a file as a command does for the region that an earlier release has built from it. */
+function readRunningRegion(text: string, folder: string) {
+  const file = parseRegionFile(text, folder);
+  if ('problems' in file) return file;
+  const running = { parameters: { rep_mode: 'async' }, takesBackups: false };
+  return replaceContent(file, addMissingKeys(file.parsed.value, running).content);
+}
+
+const readers = { region: readRunningRegion, global: parsePairSpec, sites: parseSitesFile, feed: parseFeedSpec };
 
 export type StoredFile = Readonly<{ kind: keyof typeof readers; text: string; spec: unknown }>;
 

@@ -20,7 +20,7 @@ const stopped = /the region is stopped.*cfha start/s;
 async function underClient(stage: Stage, work: (primary: string) => Promise<string>): Promise<void> {
   const primary = await untilPrimary(stage);
   const fencings = countFencings(stage);
-  const tls = stage.region.text.includes('\ntls:') ? { ca: locateCa(stage) } : {};
+  const tls = stage.region.text.includes('\ntls: { issue') ? { ca: locateCa(stage) } : {};
   const { missing } = await withClient(stage.client(3000, tls), async () => {
     await untilMoreRows(stage, primary, 10);
     await untilMoreRows(stage, await work(primary), 10);

@@ -5,6 +5,7 @@ import { findUnreachedGoals, type UnreachedGoal } from '../../../../bootstrap/ap
 import type { Facts } from '../../../../bootstrap/look/facts.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { addApplicationKeys } from '../../../../region/file/application-keys.ts';
+import { addMissingKeys } from '../../../../region/file/safe-defaults.ts';
 import { regionFileSchema } from '../../../../region/file/schema.ts';
 import { separateOffers } from '../../../../bootstrap/defaults/offers.ts';
 import { listUpgradeGoals } from '../../../../update/cfha-upgrade/goals.ts';
@@ -17,8 +18,12 @@ import {
 } from '../../../harness/packages/stored.ts';
 import { aContext, PretendHosts } from '../pretend-hosts.ts';
 
-function toContext(keys: object) {
-  const context = aContext(regionFileSchema.parse(addApplicationKeys(keys)));
+function toContext(keys: object, { configuration }: BuiltRegion) {
+  const parameters = Object.values(configuration.resources ?? {}).find(
+    (one) => one?.attributes['rep_mode'],
+  )?.attributes;
+  const { content } = addMissingKeys(keys, { parameters: parameters ?? {}, takesBackups: 'backup' in keys });
+  const context = aContext(regionFileSchema.parse(addApplicationKeys(content)));
   return { ...context, passwords: { ...context.passwords, repositories: storedRepositories } };
 }
 
@@ -43,7 +48,7 @@ function withRecordedRole({ hosts }: Facts, { grants }: BuiltRegion): Facts {
 async function upgrade(release: string, name: string) {
   const built = readBuiltRegions(release)[name];
   assert(built !== undefined);
-  const context = toContext(built.keys);
+  const context = toContext(built.keys, built);
   const hosts = new PretendHosts(context);
   await runGoalCommands(hosts, listGoals(context));
   const unsimulated = listLacks(findUnreachedGoals(listGoals(context), hosts.facts));
@@ -53,7 +58,7 @@ async function upgrade(release: string, name: string) {
     await runGoalCommands(hosts, listUpgradeGoals(context, node));
   }
   const compare = (keys: object = {}) => {
-    const changed = toContext({ ...built.keys, ...keys });
+    const changed = toContext({ ...built.keys, ...keys }, built);
     return separateOffers(changed, listGoals(changed), withRecordedRole(hosts.facts, built));
   };
   return { built, context, hosts, unsimulated, compare };

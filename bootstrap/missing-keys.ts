@@ -1,0 +1,32 @@
+// Gives the keys that a region file leaves out their values, before a run looks at anything else.
+import { findValueAt, type Problem } from '../lib/config-file/yaml-file.ts';
+import type { Hosts } from '../lib/host/hosts.ts';
+import { replaceContent, type RegionFile } from '../region/file/region-file.ts';
+import { addMissingKeys, formatKeyLine } from '../region/file/safe-defaults.ts';
+import type { Message } from '../region/messages.ts';
+import { readRegionToday, type RegionToday } from '../region/running-region.ts';
+
+export type SettledFile = Readonly<{
+  file: RegionFile;
+  /** What the file must say before a command may change the region by it. */
+  unwritten: readonly Message[];
+  /** The nodes that did not answer, if the region may be running on them. */
+  silent: RegionToday['silent'];
+}>;
+
+export async function settleMissingKeys(
+  given: RegionFile,
+  hosts: Hosts,
+): Promise<SettledFile | { problems: Problem[] }> {
+  const { running, silent } = await readRegionToday(hosts, given.spec.region);
+  const { content, kept } = addMissingKeys(given.parsed.value, running);
+  const file = replaceContent(given, content);
+  if ('problems' in file) return file;
+  const unwritten: Message[] = kept.map((one) => ({
+    code: 'KEY_MISSING',
+    key: one.path.join('.'),
+    line: formatKeyLine(one),
+  }));
+  if (findValueAt(content, ['backup']) === undefined) unwritten.push({ code: 'BACKUP_UNDECIDED' });
+  return { file, unwritten, silent: running === undefined ? silent : [] };
+}
