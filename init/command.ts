@@ -4,7 +4,7 @@ import { accessSync, constants } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { findValueAt } from '../lib/config-file/yaml-file.ts';
 import { findFileProblems, findS3Problems } from './answers/answer-problems.ts';
-import { buildRegionFile, isAsked, questions, wordQuestion, type Answers } from './answers/questions.ts';
+import { buildRegionFile, isAsked, manageiqAnswers, questions, wordQuestion, type Answers, type Question } from './answers/questions.ts';
 import { formatCommentedFile } from './commented-file.ts';
 import type { PasswordFile } from './present-passwords.ts';
 import { deriveRegionFile } from './running-cluster.ts';
@@ -21,7 +21,7 @@ import {
   readChoices,
 } from './answers/interview.ts';
 import { readRunningCluster } from '../region/cluster-reader.ts';
-import { addChoices, type Choices } from './answers/choices.ts';
+import { addChoices, choices, type Choices } from './answers/choices.ts';
 import { addApplications, fitAnswers } from './source/applications.ts';
 import { findSourceFlagProblems, readSourceAnswers, type SourceAnswers } from './source/interview.ts';
 import type { SourceFlags } from './source/questions.ts';
@@ -74,27 +74,32 @@ function findOutputObstacle(output: string): string | undefined {
 }
 
 async function initFromAnswers(options: InitOptions, terminal: InitTerminal): Promise<number> {
-  const answers = await readAnswers(options.answers, terminal);
-  const missing = (Object.keys(questions) as (keyof Answers)[]).filter(
-    (name) => isAsked(name, answers) && answers[name] === '',
-  );
+  const answers = await readAnswers(options.answers, terminal, options.preset === 'manageiq' ? manageiqAnswers : {});
+  // A script that gives a required answer by a flag does not expect the optional questions.
+  const asksAll = Object.values(options.answers).every((flag) => flag === undefined);
+  const chosen = await readChoices(options.choices ?? {}, { answers, asksAll }, terminal);
+  const missing = listUnanswered({ answers, chosen });
   if (missing.length > 0) {
-    const flags = missing
-      .map((name) => wordQuestion(name, answers.agent))
-      .map(({ flag, example }) => `  --${flag} '${example}'\n`);
-    terminal.err(`cfha: required options are missing:\n${flags.join('')}`);
+    const flags = missing.map(({ flag, example }) => `  --${flag} '${example}'\n`);
+    const places = chosen.backups === '' ? `${choices.backups.asks}\n` : '';
+    terminal.err(`cfha: required options are missing:\n${flags.join('')}${places}`);
     return 2;
   }
-  // A script that gives a required answer by a flag does not expect the optional questions.
-  const isInterview = Object.values(options.answers).every((flag) => flag === undefined);
-  const dialogue = isInterview ? terminal : { ...terminal, line: undefined };
-  const chosen = await readChoices(options.choices ?? {}, answers, dialogue);
+  const dialogue = asksAll ? terminal : { ...terminal, line: undefined };
   const typed = buildFile({ answers, chosen }, options);
   const wrong = [findS3Problems(chosen), findFileProblems(answers, typed)].find((problems) => problems.length > 0);
   return wrong === undefined ? addSourceAndWrite({ answers, chosen }, options, dialogue) : refuse(wrong, terminal);
 }
 
 type Given = Readonly<{ answers: Answers; chosen: Choices }>;
+
+function listUnanswered({ answers, chosen }: Given): readonly Question[] {
+  const names = Object.keys(questions) as (keyof Answers)[];
+  return [
+    ...names.filter((name) => isAsked(name, answers) && answers[name] === '').map((name) => wordQuestion(name, answers.agent)),
+    ...(chosen.backups === '' ? [choices.backups] : []),
+  ];
+}
 
 function buildFile({ answers, chosen }: Given, options: InitOptions) {
   const plain = { ...addChoices(buildRegionFile(answers), chosen), ...selectSshKeys(options) };
@@ -114,28 +119,15 @@ async function addSourceAndWrite(given: Given, options: InitOptions, terminal: I
   return writeNewRegion({ ...source, file, notes: [...source.notes, ...notes] }, options, terminal);
 }
 
-/**
- * Without the questions, a file gets the defaults of the region file, which are less safe than the proposed answers.
- */
-function listUnaskedRisks({ mode, tls }: CommandLineChoices): readonly string[] {
-  return [
-    ...(mode === undefined
-      ? ['Replication is async, so a lost host can take its last commits with it. To prevent that, use --mode sync']
-      : []),
-    ...(tls === undefined ? ['Connections to PostgreSQL are not encrypted. To encrypt them, use --tls internal'] : []),
-  ];
-}
-
 /** Writes the region file and, unless that goes to standard output, the password files beside it. */
 function writeNewRegion(
   { file, notes, typedPassword }: SourceAnswers & { file: Readonly<Record<string, unknown>> },
   options: InitOptions,
   terminal: InitTerminal,
 ): number {
-  const risks = terminal.line === undefined ? listUnaskedRisks(options.choices ?? {}) : [];
   const text = formatCommentedFile(file, [
     'Each password is alone in a file with mode 0600, beside this one.',
-    ...(options.output === undefined ? [...notes, ...risks].map((risk) => `${risk}.`) : []),
+    ...(options.output === undefined ? notes.map((note) => `${note}.`) : []),
   ]);
   const code = writeRegionFile(text, options, terminal);
   if (code !== 0 || options.output === undefined) return code;
@@ -143,8 +135,6 @@ function writeNewRegion(
     const steps = [
       ...createSecretFiles(file, dirname(options.output), terminal, typedPassword),
       ...notes,
-      ...risks,
-      ...('backup' in file ? [] : ['Before production, add the key backup: this region takes no backups']),
       `Run cfha bootstrap ${quoted(options.output)} --plan`,
     ];
     terminal.out(`\nNext:\n${steps.map((step) => `- ${step}\n`).join('')}`);

@@ -19,12 +19,12 @@ const remarks: ReadonlyMap<string, string> = new Map([
   ['postgres.source', 'the old server; it must admit this user from the nodes'],
   ['postgres.clients', 'the owner may connect from here'],
   ['monitoring', 'status and metrics over HTTP'],
+  ['scan', 'each standby is searched for corruption daily'],
 ]);
 
 /** Shown as comments if the file lacks the key. Each is valid without its `# `. */
 const examples: ReadonlyMap<string, string> = new Map([
   ['ssh', '{ user: root, identity: ~/.ssh/id_ed25519 }'],
-  ['tls', '{ issue: internal }'],
   ['cluster', '{ failover: safe } # if the nodes can stall for seconds'],
   ['postgres.memory', 'auto'],
   ['postgres.settings', '{ max_connections: 200 }'],
@@ -47,8 +47,8 @@ function formatMapping(values: Mapping, path: string, indent: string): string[] 
     const name = key.path.slice(path === '' ? 0 : path.length + 1);
     const given = getOwn(values, name);
     // An empty mapping is treated as a missing value, because YAML would read a key with only comments below it as
-    // null.
-    const value = isMapping(given) && Object.keys(given).length === 0 ? undefined : given;
+    // null. `scan: {}` turns its job on.
+    const value = isMapping(given) && Object.keys(given).length === 0 && key.path !== 'scan' ? undefined : given;
     return (value === undefined ? formatMissingKey(name, key) : formatEntry(name, value, key.path)).map(
       (line) => indent + line,
     );
@@ -62,7 +62,7 @@ function formatMissingKey(name: string, key: RegionFileKey): string[] {
 }
 
 function formatEntry(name: string, value: unknown, path: string): string[] {
-  const remark = remarks.get(path);
+  const remark = value === 'none' ? undefined : remarks.get(path);
   const end = remark === undefined ? '' : ` # ${remark}`;
   if (Array.isArray(value) && value.some(isMapping))
     return [`${name}:${end}`, ...value.map((item) => `  - ${formatValue(item)}`)];

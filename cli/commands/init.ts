@@ -4,7 +4,7 @@ import { questions, type Question } from '../../init/answers/questions.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { declareCommand } from '../declaration.ts';
 import { commaListOption, declareSwitch, declareText } from '../options/values.ts';
-import { choices, type Choice } from '../../init/answers/choices.ts';
+import { choices } from '../../init/answers/choices.ts';
 import { sourceQuestions } from '../../init/source/questions.ts';
 
 const answerOptions: object = Object.fromEntries(
@@ -35,13 +35,14 @@ export const initDeclaration = declareCommand({
     preset: {
       choices: ['manageiq'],
       requiresArg: true,
-      describe: 'Also write the settings that this application needs',
+      describe: 'Propose the names of this application, and write the settings that it needs',
     },
     ...fileOptions,
   },
   examples: [
     ['cfha init -o region.yaml', 'answer questions'],
-    ['cfha init --backups s3://dc1-backups --wal /dev/sdc -o region.yaml', 'answer the other questions'],
+    ['cfha init --backups filer:/backups --wal /dev/sdc -o region.yaml', 'answer the other questions'],
+    ['cfha init --mode async --tls none --backups none -o region.yaml', 'as the reference architecture has it'],
     [
       'cfha init --fence-agent fence_ipmilan --machines db1=10.1.1.1,db2=10.1.1.2 -o region.yaml',
       'a management board for each node',
@@ -120,16 +121,10 @@ function readFlags<N extends string>(
   return Object.fromEntries(given) as Record<N, string | undefined>;
 }
 
-function declareAnswerOption({
-  asks,
-  example,
-  usual,
-  unasked = usual,
-  isList = false,
-}: Question & Partial<Choice>): Options {
+function declareAnswerOption({ asks, example, usual, isList = false }: Question): Options {
   return {
     ...(isList ? commaListOption : { type: 'string', requiresArg: true }),
-    defaultDescription: unasked === '' ? undefined : unasked,
+    defaultDescription: usual,
     describe: asks.includes(example) ? asks : `${asks}, such as "${example}"`,
   };
 }

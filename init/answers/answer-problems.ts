@@ -3,7 +3,7 @@ import { formatProblem, listSchemaProblems } from '../../lib/config-file/yaml-fi
 import { findConsistencyProblems } from '../../region/file/consistency.ts';
 import { regionFileSchema } from '../../region/file/schema.ts';
 import { buildRegionFile, parseFenceAnswers, parsePairs, questions, type Answers } from './questions.ts';
-import { addChoices, choices, unaskedChoices, usesS3, type Choices } from './choices.ts';
+import { addChoices, choices, usualChoices, usesS3, type Choices } from './choices.ts';
 import { findFenceAnswerProblems } from './fencing.ts';
 import { listFenceDevices } from '../../region/inventory/fence-devices.ts';
 import { formatMessage } from '../../region/messages.ts';
@@ -54,7 +54,7 @@ export function findS3Problems(chosen: Choices): readonly string[] {
 
 export function findChoiceProblems(name: keyof Choices, answer: string): readonly string[] {
   if (answer === '') return ['this question needs an answer'];
-  const chosen = { ...unaskedChoices, backups: 's3://example', s3: choices.s3.example, [name]: answer };
+  const chosen = { ...usualChoices, backups: 's3://example', s3: choices.s3.example, [name]: answer };
   const typing = name === 's3' ? findS3Problems(chosen) : [];
   return typing.length > 0 ? typing : findInvalidAnswers(addChoices(buildRegionFile(examples), chosen));
 }

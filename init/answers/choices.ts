@@ -1,12 +1,10 @@
-// The optional questions of `cfha init`, which make a region fit for production, and the keys that follow from their
-// answers.
+// The choices of `cfha init`, and the keys that follow from their answers. A choice that is not asked has the answer
+// that the question proposes, so flags and questions give the same file.
 import { parsePairs, splitWords, type buildRegionFile, type Question } from './questions.ts';
 
 export type Choice = Question & {
   /** What the answer decides, printed above the question. */
   readonly explains: string;
-  /** The answer if the question is not asked. */
-  readonly unasked: string;
 };
 
 export const choices = {
@@ -15,7 +13,6 @@ export const choices = {
     explains: 'Two nodes that fence by their watchdogs need a third vote, from a host that runs corosync-qnetd.',
     asks: 'Quorum device, as host name=address',
     example: 'arbiter=10.77.0.3',
-    unasked: 'none',
   },
   mode: {
     flag: 'mode',
@@ -23,7 +20,6 @@ export const choices = {
     asks: 'Replication: sync or async',
     example: 'sync',
     usual: 'sync',
-    unasked: 'async',
   },
   tls: {
     flag: 'tls',
@@ -31,14 +27,12 @@ export const choices = {
     asks: 'TLS: internal or none',
     example: 'internal',
     usual: 'internal',
-    unasked: 'none',
   },
   backups: {
     flag: 'backups',
     explains: 'pgBackRest keeps encrypted backups and WAL in a place that outlives the nodes.',
     asks: 'Backups: s3://BUCKET, an NFS export, a directory that all nodes share, or none',
     example: 'filer:/backups',
-    unasked: 'none',
   },
   s3: {
     flag: 's3-options',
@@ -46,16 +40,14 @@ export const choices = {
     explains: 'The bucket must exist.',
     asks: 'Options of S3, without the secret (ca=FILE for a private CA)',
     example: 'endpoint=s3.example.com region=us-east-1 access_key=ID',
-    unasked: '',
   },
   monitoring: {
     flag: 'monitoring',
     isList: true,
-    explains: 'Each node can serve its status and metrics over HTTP, at port 8008.',
+    explains: 'Each node can serve its status and metrics over HTTP, at port 8008, without a login.',
     asks: 'Monitoring: the networks that may read it, clients, or none',
     example: '10.77.0.0/24',
-    usual: 'clients',
-    unasked: 'none',
+    usual: 'none',
   },
   memory: {
     flag: 'memory',
@@ -63,7 +55,6 @@ export const choices = {
     asks: 'Memory for PostgreSQL: auto, a size, or none',
     example: '16GB',
     usual: 'auto',
-    unasked: 'none',
   },
   wal: {
     flag: 'wal',
@@ -71,19 +62,20 @@ export const choices = {
     asks: 'Place of the WAL: a device, a directory, or none',
     example: '/dev/sdc',
     usual: 'none',
-    unasked: 'none',
   },
 } as const satisfies Record<string, Choice>;
 
 export type Choices = Readonly<Record<keyof typeof choices, string>>;
 
-export const unaskedChoices = Object.fromEntries(
-  Object.entries(choices).map(([name, { unasked }]) => [name, unasked]),
+/** A choice without a proposal is empty. */
+export const usualChoices = Object.fromEntries(
+  Object.entries<Choice>(choices).map(([name, { usual = '' }]) => [name, usual]),
 ) as Choices;
 
 export const usesS3 = ({ backups }: Choices): boolean => backups.startsWith('s3://');
 
-const unlessNone = (answer: string, keys: object): object => (/^no(ne)?$/i.test(answer) ? {} : keys);
+const isNone = (answer: string): boolean => /^no(ne)?$/i.test(answer);
+const unlessNone = (answer: string, keys: object): object => (isNone(answer) ? {} : keys);
 
 export function addChoices(file: ReturnType<typeof buildRegionFile>, chosen: Choices) {
   const { quorum, mode, tls, backups, monitoring, memory, wal } = chosen;
@@ -94,13 +86,14 @@ export function addChoices(file: ReturnType<typeof buildRegionFile>, chosen: Cho
   const [host, address] = quorum.split(/=(.*)/);
   return {
     ...file,
-    ...unlessNone(quorum, { quorum: { host, address, password: { file: 'quorum.password' } } }),
-    ...unlessNone(tls, { tls: { issue: tls.replace(/^yes$/i, 'internal') } }),
+    ...unlessNone(quorum || 'none', { quorum: { host, address, password: { file: 'quorum.password' } } }),
+    tls: isNone(tls) ? 'none' : { issue: tls.replace(/^yes$/i, 'internal') },
     ...unlessNone(monitoring, { monitoring: { allow } }),
-    ...unlessNone(backups, { backup: { repository: { ...locateRepository(chosen), key: { file: 'backup.key' } } } }),
+    backup: isNone(backups) ? 'none' : { repository: { ...locateRepository(chosen), key: { file: 'backup.key' } } },
+    scan: {},
     postgres: {
       ...file.postgres,
-      replication: { ...file.postgres.replication, mode },
+      replication: { mode, ...file.postgres.replication },
       ...unlessNone(memory, { memory }),
       ...unlessNone(wal, { wal: walKeys }),
     },

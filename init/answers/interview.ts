@@ -1,6 +1,6 @@
 // Asks the questions of `cfha init` that no flag has answered.
 import { findAnswerProblems, findChoiceProblems } from './answer-problems.ts';
-import { choices, unaskedChoices, usesS3, type Choices } from './choices.ts';
+import { choices, usualChoices, usesS3, type Choices } from './choices.ts';
 import { isAsked, needsQuorumDevice, questions, wordQuestion, type Answers, type Question } from './questions.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 
@@ -16,12 +16,14 @@ export type InitTerminal = Output & {
 export type CommandLineAnswers = Readonly<Record<keyof Answers, string | undefined>>;
 export type CommandLineChoices = Readonly<Partial<Record<keyof Choices, string | undefined>>>;
 
-export async function readAnswers(given: CommandLineAnswers, terminal: InitTerminal): Promise<Answers> {
+/** `proposals` replace the usual answers. */
+export async function readAnswers(given: CommandLineAnswers, terminal: InitTerminal, proposals: Partial<Answers> = {}): Promise<Answers> {
   const answers: Record<string, string> = {};
   for (const name of Object.keys(questions) as (keyof Answers)[]) {
     const flag = given[name] ?? (isAsked(name, answers) ? undefined : '');
     const findProblems = (answer: string): readonly string[] => findAnswerProblems(name, answer, answers);
-    const question = { ...wordQuestion(name, answers['agent']), findProblems };
+    const usual = proposals[name];
+    const question = { ...wordQuestion(name, answers['agent']), ...(usual === undefined ? {} : { usual }), findProblems };
     answers[name] = applyDefaultAnswer(question, flag ?? (await askQuestion(question, terminal)) ?? '');
   }
   return answers as Answers;
@@ -31,15 +33,15 @@ export function canAsk({ line, hasInputEnded }: InitTerminal): boolean {
   return line !== undefined && hasInputEnded?.() !== true;
 }
 
-/** The end of the input skips the remaining questions. */
+/** Without `asksAll`, asks only for what has no usual answer. The end of the input skips the remaining questions. */
 export async function readChoices(
   given: CommandLineChoices,
-  answers: Answers,
+  { answers, asksAll }: Readonly<{ answers: Answers; asksAll: boolean }>,
   terminal: InitTerminal,
 ): Promise<Choices> {
-  const chosen = { ...unaskedChoices };
+  const chosen = { ...usualChoices };
   for (const name of Object.keys(choices) as (keyof Choices)[]) {
-    const isOpen = canAsk(terminal) && isDue(name, chosen, answers);
+    const isOpen = canAsk(terminal) && isDue(name, chosen, answers) && (asksAll || usualChoices[name] === '');
     const answer = given[name] ?? (isOpen ? await askChoice(name, terminal) : undefined);
     if (answer !== undefined) chosen[name] = answer.trim();
   }

@@ -38,12 +38,15 @@ export const questions = {
     asks: 'Each node’s machine, outlet or board in the fence device',
     example: 'db1=vm-17 db2=vm-18',
   },
-  database: { flag: 'database', asks: 'Name of the database', example: 'vmdb_production', usual: 'vmdb_production' },
-  owner: { flag: 'owner', asks: 'Owner of the database', example: 'cloudforms', usual: 'cloudforms' },
+  database: { flag: 'database', asks: 'Name of the database', example: 'app', usual: 'app' },
+  owner: { flag: 'owner', asks: 'Owner of the database', example: 'app', usual: 'app' },
   clients: { flag: 'clients', isList: true, asks: 'Client networks', example: '10.77.0.0/24' },
 } as const satisfies Record<string, Question>;
 
 export type Answers = Readonly<Record<keyof typeof questions, string>>;
+
+/** What `--preset manageiq` proposes instead. */
+export const manageiqAnswers: Partial<Answers> = { database: 'vmdb_production', owner: 'cloudforms' };
 
 type Wordings = Readonly<Partial<Record<keyof Answers, Partial<Question>>>>;
 
@@ -107,7 +110,7 @@ export function buildRegionFile(answers: Answers) {
     vip: { address, prefix: /^\s*\d+$/.test(prefix) ? Number(prefix) : prefix },
     fencing: buildFencing(parseFenceAnswers(answers)),
     postgres: {
-      replication: { mode: 'async', user: 'replicator', password: { file: 'replicator.password' } },
+      replication: { user: 'replicator', password: { file: 'replicator.password' } },
       database: { name: answers.database, owner: answers.owner, password: { file: ownerFile } },
       clients: splitWords(answers.clients),
     },

@@ -6,7 +6,7 @@ import { isInNetwork } from '../../lib/host/network/address.ts';
 import { findAddressOverlap } from '../../region/access/rule-overlap.ts';
 import { regionFileSchema, type RegionSpec } from '../../region/file/schema.ts';
 import { databaseName, roleName } from '../../region/file/schema/names.ts';
-import { questions, type Answers } from '../answers/questions.ts';
+import { manageiqAnswers, questions, type Answers } from '../answers/questions.ts';
 import type { SourceSurvey } from './survey.ts';
 
 const isRole = (name: string): boolean => roleName.safeParse(name).success;
@@ -19,9 +19,10 @@ const listOwnedDatabases = ({ databases }: SourceSurvey) =>
 /** Replaces the proposed database and owner by those of the server. Any other answer stays. */
 export function fitAnswers(answers: Answers, survey: SourceSurvey): Answers {
   const candidates = listOwnedDatabases(survey).filter(({ mayLogIn }) => mayLogIn);
-  const isOpen =
-    answers.database === questions.database.usual && !survey.databases.some(({ name }) => name === answers.database);
-  const isOwnerOpen = answers.owner === questions.owner.usual;
+  const isProposed = (name: 'database' | 'owner'): boolean =>
+    answers[name] === questions[name].usual || answers[name] === manageiqAnswers[name];
+  const isOpen = isProposed('database') && !survey.databases.some(({ name }) => name === answers.database);
+  const isOwnerOpen = isProposed('owner');
   const found = candidates.find(({ name, owner }) =>
     isOpen ? isOwnerOpen || owner === answers.owner : name === answers.database,
   );

@@ -53,7 +53,7 @@ const buildVersionKey = (version: string | undefined): object =>
 
 async function describeMove(
   server: SourceServer,
-  { passwordFile: file = sourceQuestions.passwordFile.unasked, folder, ...flags }: SourceFlags & { folder: string },
+  { passwordFile: file = sourceQuestions.passwordFile.usual, folder, ...flags }: SourceFlags & { folder: string },
   terminal: InitTerminal,
 ): Promise<SourceAnswers | { problems: readonly string[] }> {
   const password = readPassword({ file, folder }, terminal);

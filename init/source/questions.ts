@@ -12,21 +12,19 @@ export const sourceQuestions = {
     asks: 'Existing server, as superuser@address:port, or none',
     example: 'postgres@10.77.0.50:5432',
     usual: 'none',
-    unasked: 'none',
   },
   passwordFile: {
     flag: 'source-password-file',
     explains: '',
     asks: 'File with that user’s password, relative to the region file',
     example: 'old.password',
-    unasked: 'source.password',
+    usual: 'source.password',
   },
   version: {
     flag: 'postgres-version',
     explains: 'With the old server’s version, the applications keep working during the move. A later one needs a dump.',
     asks: 'Major version of PostgreSQL in the region',
     example: '17',
-    unasked: '',
   },
 } as const satisfies Record<string, Choice>;
 

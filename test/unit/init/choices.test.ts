@@ -15,7 +15,7 @@ import { parse } from 'yaml';
 import { findMissingSoftware, listMissingPackages } from '../../../bootstrap/survey/packages.ts';
 import { buildPackagesInstalledGoals } from '../../../bootstrap/plan/goals/packages.ts';
 import { findFileProblems } from '../../../init/answers/answer-problems.ts';
-import { addChoices, unaskedChoices, type Choices } from '../../../init/answers/choices.ts';
+import { addChoices, usualChoices, type Choices } from '../../../init/answers/choices.ts';
 import { initCommand, type InitOptions } from '../../../init/command.ts';
 import { buildRegionFile, questions, type Answers } from '../../../init/answers/questions.ts';
 import { parseRegionFile } from '../../../region/file/region-file.ts';
@@ -35,7 +35,7 @@ async function init(options: Partial<InitOptions>, typed: readonly string[] = []
   let [text, asked] = ['', 0];
   const print = (more: string): void => void (text += more);
   const code = await initCommand(
-    { answers, fromCluster: false, output: join(folder, 'region.yaml'), ...options },
+    { answers, choices: { backups: 'none' }, fromCluster: false, output: join(folder, 'region.yaml'), ...options },
     {
       out: print,
       err: print,
@@ -68,19 +68,48 @@ describe('cfha init without a fence device', () => {
 });
 
 describe('the choices of cfha init', () => {
+  it('are sync, TLS and a scan, by flags as by questions, and after Ctrl-D', async () => {
+    const lines = Object.values(answers);
+    const ways = {
+      flags: [{ choices: { backups: '/mnt/backups' } }, []],
+      questions: [{ answers: noFlags, choices: {} }, [...lines, '', '', '/mnt/backups', '', '', '', '']],
+      ended: [{ answers: noFlags, choices: { backups: '/mnt/backups' } }, lines],
+    } as const;
+    for (const [name, [options, typed]] of Object.entries(ways))
+      expect(await init({ ...options, output: join(folder, name) }, typed)).toMatchObject({ code: 0 });
+    expect(parse(read('flags'))).toMatchObject({
+      tls: { issue: 'internal' },
+      backup: { repository: { directory: '/mnt/backups' } },
+      scan: {},
+      postgres: { replication: { mode: 'sync' } },
+    });
+    expect(parse(read('flags'))).not.toHaveProperty('monitoring');
+    expect([read('questions'), read('ended')]).toEqual([read('flags'), read('flags')]);
+  });
+
+  it('are written out if they are the opposite', async () => {
+    await init({ choices: { mode: 'async', tls: 'none', backups: 'none' } });
+    expect(read('region.yaml')).toMatch(/^tls: none$[^]*mode: async[^]*^backup: none$/m);
+  });
+
+  it('include a place for backups, which is asked for beside flags too', async () => {
+    const { code, text } = await init({ choices: {} });
+    expect([code, readdirSync(folder)]).toEqual([2, []]);
+    expect(text).toMatch(/required options are missing:\n {2}--backups .*\n.*or none/);
+    expect(await init({ choices: {} }, ['/mnt/backups'])).toMatchObject({ code: 0, asked: 1 });
+  });
+
   it.each([
-    [{}, ['--mode sync', '--tls internal']],
-    [{ output: undefined }, ['--mode sync', '--tls internal']],
-    [{ choices: { mode: 'async' } }, ['--tls internal']],
-    [{ choices: { mode: 'sync', tls: 'none' } }, []],
-  ])('are named if flags leave them unsafe: %j', async (options, flags) => {
-    const { text } = await init(options);
-    expect(text.match(/--mode sync|--tls internal/g) ?? []).toEqual(flags);
+    [undefined, { name: 'app', owner: 'app' }],
+    ['manageiq', { name: 'vmdb_production', owner: 'cloudforms' }],
+  ] as const)('have the names of ManageIQ only with its preset: %s', async (preset, database) => {
+    await init({ answers: { ...answers, database: undefined, owner: undefined }, preset });
+    expect(parse(read('region.yaml'))).toMatchObject({ postgres: { database } });
   });
 
   it('lead to a file that bootstrap reads, with private and distinct secrets', async () => {
     const typed = [...Object.values(answers), 'snyc', '', '', 's3://bucket/a/b', s3, '', '', '/dev/sdc', ''];
-    const { text } = await init({ answers: noFlags }, typed);
+    const { text } = await init({ answers: noFlags, choices: {} }, typed);
     expect(parseRegionFile(read('region.yaml'), folder)).toMatchObject({
       spec: {
         backup: { repository: { s3: { bucket: 'bucket', path: '/a/b' } } },
@@ -89,18 +118,9 @@ describe('the choices of cfha init', () => {
       passwords: { fencing: { fencing: 'canary' } },
     });
     expect(readdirSync(folder).map((name) => statSync(join(folder, name)).mode & 0o777)).toEqual(Array(6).fill(0o600));
-    expect(new Set(['replicator.password', 'cloudforms.password', 'backup.key'].map(read)).size).toBe(3);
+    expect(new Set(['replicator.password', 'app.password', 'backup.key'].map(read)).size).toBe(3);
     expect(text).toMatch(/backup\.key to a safe place/);
     expect(text).not.toMatch(/canary|[\da-f]{48}/);
-  });
-
-  it.each([
-    ['flags', answers, [], 0],
-    ['lines', noFlags, Object.values(answers), 10],
-  ])('add no key for a script that gives the required answers as %s', async (_, flags, typed, asked) => {
-    expect(await init({ answers: flags }, typed)).toMatchObject({ code: 0, asked });
-    expect(parse(read('region.yaml'))).toEqual(buildRegionFile(answers));
-    expect(existsSync(join(folder, 'fencing.password'))).toBe(false);
   });
 
   it('replace no password, and follow no link', async () => {
@@ -118,7 +138,7 @@ describe('the choices of cfha init', () => {
     [{ s3 }, /needs --backups/],
     [{ backups: 's3://bucket', s3: `${s3} secret_key=canary` }, /^(?!.*canary).*file of its own/],
   ])('write nothing for %j', async (choices, cause) => {
-    const { code, text } = await init({ choices });
+    const { code, text } = await init({ choices: { backups: 'none', ...choices } });
     expect(text).toMatch(cause);
     expect([code, readdirSync(folder)]).toEqual([2, []]);
   });
@@ -136,7 +156,7 @@ const kindsOfAnswers = {
 it('each combination of answers gives a valid file, which installs each program that it needs', () => {
   const combinations = Object.entries(kindsOfAnswers).reduce<readonly Choices[]>(
     (all, [name, kinds]) => all.flatMap((one) => kinds.map((kind) => ({ ...one, [name]: kind }))),
-    [{ ...unaskedChoices, s3 }],
+    [{ ...usualChoices, s3 }],
   );
   const surveys = { db1: { ...aSurvey, programs: [], servers: {} } };
   for (const chosen of combinations) {

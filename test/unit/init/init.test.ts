@@ -56,7 +56,7 @@ describe('a region file made of answers', () => {
     expect(lines.length).toBeLessThan(35);
     expect(lines.filter((line) => line.length > 110)).toEqual([]);
     expect(parseRegionSpec(text.replaceAll(/^( *)# (?=[a-z]+: )/gm, '$1'))).toMatchObject({
-      spec: { tls: {}, backup: { repository: {} }, monitoring: {}, postgres: { memory: 'auto' } },
+      spec: { backup: { repository: {} }, monitoring: {}, postgres: { memory: 'auto' } },
     });
   });
 
@@ -301,8 +301,10 @@ const nothing = Object.fromEntries(Object.keys(answers).map((name) => [name, und
 >;
 
 describe('cfha init', () => {
+  const choices = { backups: 'none' };
+
   it('asks for what no flag gives', async () => {
-    const { said, terminal } = aTerminal(['', ...Object.values(answers).slice(1), '', '', 'none']);
+    const { said, terminal } = aTerminal(['', ...Object.values(answers).slice(1), '', '', 'none', 'clients']);
     expect(await initCommand({ answers: nothing, fromCluster: false, output: undefined }, terminal)).toBe(0);
     expect(parse(said.out)).toMatchObject({
       region: 'dc1',
@@ -315,7 +317,7 @@ describe('cfha init', () => {
 
   it('asks again after an empty or invalid answer, and keeps the other answers', async () => {
     const { said, terminal } = aTerminal(['', '10.77.0.100', '10.77.0.100/24']);
-    const wanted = { answers: { ...answers, vip: undefined }, fromCluster: false, output: undefined };
+    const wanted = { answers: { ...answers, vip: undefined }, choices, fromCluster: false, output: undefined };
     expect(await initCommand(wanted, terminal)).toBe(0);
     expect(said.err).toMatch(/needs an answer\ncfha: vip\.prefix: given/);
     expect(parse(said.out)).toMatchObject({ vip: { address: '10.77.0.100', prefix: 24 } });
@@ -323,7 +325,7 @@ describe('cfha init', () => {
 
   it('names the flags that are missing without a terminal', async () => {
     const { said, terminal } = aTerminal();
-    const wanted = { answers: { ...answers, vip: undefined }, fromCluster: false, output: undefined };
+    const wanted = { answers: { ...answers, vip: undefined }, choices, fromCluster: false, output: undefined };
     expect(await initCommand(wanted, terminal)).toBe(2);
     expect(said.err).toMatch(/--vip '10.77.0.100\/24'/);
   });
@@ -331,7 +333,7 @@ describe('cfha init', () => {
   it('writes the ssh flags into the file, and refuses an invalid one', async () => {
     const { said, terminal } = aTerminal();
     const init = (user: string | undefined) =>
-      initCommand({ answers, ssh: { user, identity: '/root/key' }, fromCluster: false, output: undefined }, terminal);
+      initCommand({ answers, choices, ssh: { user, identity: '/root/key' }, fromCluster: false, output: undefined }, terminal);
     expect([await init('no name'), await init(undefined)]).toEqual([2, 0]);
     expect(said.err).toMatch(/^cfha: ssh\.user: given/);
     expect(parse(said.out)).toHaveProperty('ssh', { identity: '/root/key' });
@@ -339,7 +341,7 @@ describe('cfha init', () => {
 
   it('never writes over a file', async () => {
     const output = join(folder, 'made.yaml');
-    const wanted = { answers, fromCluster: false, output };
+    const wanted = { answers, choices, fromCluster: false, output };
     expect(await initCommand(wanted, aTerminal().terminal)).toBe(0);
     expect(statSync(output).mode & 0o777).toBe(0o600);
     const before = readFileSync(output, 'utf8');

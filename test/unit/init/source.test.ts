@@ -37,7 +37,7 @@ it.each([
   [{ database: 'zabbix' }, 'zabbix', 'zabbix'],
   [{ owner: 'zabbix' }, 'zabbix', 'zabbix'],
   [{ database: 'zabbix', owner: 'other' }, 'zabbix', 'other'],
-  [{ database: 'new' }, 'new', 'cloudforms'],
+  [{ database: 'new' }, 'new', 'app'],
 ])('the source replaces only the proposed answers: %j', (given, database, owner) =>
   expect(fitAnswers({ ...answers, ...given }, survey)).toMatchObject({ database, owner }),
 );
