@@ -6,18 +6,18 @@ import { addMissingKeys, formatKeyLine } from '../region/file/safe-defaults.ts';
 import type { Message } from '../region/messages.ts';
 import { readRegionToday, type RegionToday } from '../region/running-region.ts';
 
-export type SettledFile = Readonly<{
-  file: RegionFile;
+export type SettledFile<File = RegionFile> = Readonly<{
+  file: File;
   /** What the file must say before a command may change the region by it. */
   unwritten: readonly Message[];
   /** The nodes that did not answer, if the region may be running on them. */
   silent: RegionToday['silent'];
 }>;
 
-export async function settleMissingKeys(
-  given: RegionFile,
+export async function settleMissingKeys<File extends Omit<RegionFile, 'passwords'>>(
+  given: File,
   hosts: Hosts,
-): Promise<SettledFile | { problems: Problem[] }> {
+): Promise<SettledFile<File> | { problems: Problem[] }> {
   const { running, silent } = await readRegionToday(hosts, given.spec.region);
   const { content, kept } = addMissingKeys(given.parsed.value, running);
   const file = replaceContent(given, content);

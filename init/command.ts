@@ -4,7 +4,15 @@ import { accessSync, constants } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { findValueAt } from '../lib/config-file/yaml-file.ts';
 import { findFileProblems, findS3Problems } from './answers/answer-problems.ts';
-import { buildRegionFile, isAsked, manageiqAnswers, questions, wordQuestion, type Answers, type Question } from './answers/questions.ts';
+import {
+  buildRegionFile,
+  isAsked,
+  manageiqAnswers,
+  questions,
+  wordQuestion,
+  type Answers,
+  type Question,
+} from './answers/questions.ts';
 import { formatCommentedFile } from './commented-file.ts';
 import type { PasswordFile } from './present-passwords.ts';
 import { deriveRegionFile } from './running-cluster.ts';
@@ -96,7 +104,9 @@ type Given = Readonly<{ answers: Answers; chosen: Choices }>;
 function listUnanswered({ answers, chosen }: Given): readonly Question[] {
   const names = Object.keys(questions) as (keyof Answers)[];
   return [
-    ...names.filter((name) => isAsked(name, answers) && answers[name] === '').map((name) => wordQuestion(name, answers.agent)),
+    ...names
+      .filter((name) => isAsked(name, answers) && answers[name] === '')
+      .map((name) => wordQuestion(name, answers.agent)),
     ...(chosen.backups === '' ? [choices.backups] : []),
   ];
 }

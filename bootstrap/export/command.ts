@@ -4,6 +4,7 @@ import { dirname, resolve } from 'node:path';
 import { connectHosts } from '../../lib/host/connections.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { createPrinter } from '../apply/printer.ts';
+import { settleMissingKeys } from '../missing-keys.ts';
 import { surveyNodes } from '../look/preflight-scripts.ts';
 import type { Message } from '../../region/messages.ts';
 import type { SurveyResult } from '../preflight/findings/hosts.ts';
@@ -19,16 +20,22 @@ import { formatVariables } from './variables-file.ts';
 export async function exportCommand({ file }: { readonly file: string }, output: Output): Promise<0 | 1 | 2> {
   const read = readRegionFileWithoutPasswords(file, output);
   if (read === undefined) return 2;
-  const { spec } = read;
-  const sbdKey = (['sbd', 'watchdog'] as const).find((key) => spec.fencing[key] !== undefined);
+  const sbdKey = (['sbd', 'watchdog'] as const).find((key) => read.spec.fencing[key] !== undefined);
   if (sbdKey !== undefined) {
     output.err(
       `cfha: ${file}: fencing.${sbdKey} cannot be exported, and the Ansible role would switch sbd off: use cfha bootstrap\n`,
     );
     return 2;
   }
-  const hosts = connectHosts(spec, dirname(resolve(file)), 'impatient');
-  const surveys = await surveyNodes(spec, hosts).finally(hosts.close);
+  const hosts = connectHosts(read.spec, dirname(resolve(file)), 'impatient');
+  const [surveys, settled] = await Promise.all([surveyNodes(read.spec, hosts), settleMissingKeys(read, hosts)]).finally(
+    hosts.close,
+  );
+  if ('problems' in settled) {
+    createPrinter({ ...output, json: false }).problems(file, settled.problems);
+    return 2;
+  }
+  const { spec } = settled.file;
   const lost = Object.entries(surveys).flatMap(([host, survey]) => listConnectionFindings(host, survey));
   const installed = findLayoutAndDialect(spec, selectUsableHosts(surveys));
   const problems = [...lost, ...(lost.length === 0 && 'code' in installed ? [installed] : [])];

@@ -63,6 +63,12 @@ async function printConfiguration(options: BalancerArguments, output: Output): P
   const { readRegionFileWithoutPasswords } = await import('../../region/file/file-without-passwords.ts');
   const read = readRegionFileWithoutPasswords(options.file, output);
   if (read === undefined) return 2;
+  const { isTlsUnknown } = await import('../../region/file/region-file.ts');
+  if (options.program === 'pgbouncer' && isTlsUnknown(read))
+    return refuse(
+      `${options.file} does not say whether the region has TLS: add "tls: { issue: internal }" or "tls: none"`,
+      output,
+    );
   const { region: name, nodes, vip, postgres } = read.spec;
   const region: LoadBalancerRegion = {
     name,

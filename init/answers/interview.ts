@@ -17,13 +17,21 @@ export type CommandLineAnswers = Readonly<Record<keyof Answers, string | undefin
 export type CommandLineChoices = Readonly<Partial<Record<keyof Choices, string | undefined>>>;
 
 /** `proposals` replace the usual answers. */
-export async function readAnswers(given: CommandLineAnswers, terminal: InitTerminal, proposals: Partial<Answers> = {}): Promise<Answers> {
+export async function readAnswers(
+  given: CommandLineAnswers,
+  terminal: InitTerminal,
+  proposals: Partial<Answers> = {},
+): Promise<Answers> {
   const answers: Record<string, string> = {};
   for (const name of Object.keys(questions) as (keyof Answers)[]) {
     const flag = given[name] ?? (isAsked(name, answers) ? undefined : '');
     const findProblems = (answer: string): readonly string[] => findAnswerProblems(name, answer, answers);
     const usual = proposals[name];
-    const question = { ...wordQuestion(name, answers['agent']), ...(usual === undefined ? {} : { usual }), findProblems };
+    const question = {
+      ...wordQuestion(name, answers['agent']),
+      ...(usual === undefined ? {} : { usual }),
+      findProblems,
+    };
     answers[name] = applyDefaultAnswer(question, flag ?? (await askQuestion(question, terminal)) ?? '');
   }
   return answers as Answers;

@@ -1,13 +1,19 @@
 // Parses and checks a region file. Returns either its content with the passwords, or all its problems.
 import type * as z from 'zod';
-import { parseYaml, listSchemaProblems, type ParsedYaml, type Problem } from '../../lib/config-file/yaml-file.ts';
+import {
+  findValueAt,
+  parseYaml,
+  listSchemaProblems,
+  type ParsedYaml,
+  type Problem,
+} from '../../lib/config-file/yaml-file.ts';
 import { findPlaceholders } from './public-file.ts';
 import { addApplicationKeys } from './application-keys.ts';
 import { findConsistencyProblems } from './consistency.ts';
 import { readFeedCopy } from './feed-copy.ts';
 import { secretInput, type SecretInput } from '../../lib/host/secrets/secret-input.ts';
 import { readSecrets, type Passwords } from './passwords.ts';
-import { regionFileSchema, type RegionFileSpec, type RegionSpec } from './schema.ts';
+import { regionFileSchema, usesTls, type RegionFileSpec, type RegionSpec } from './schema.ts';
 import type { Certificates } from '../certificates/certificate.ts';
 import { readCertificates } from '../certificates/certificate-files.ts';
 
@@ -34,7 +40,21 @@ export function parseRegionFile(
   const parsed = parseYaml(text, regionFileSchema);
   if ('problems' in parsed) return parsed;
   const result = regionFileSchema.safeParse(addApplicationKeys(parsed.value));
-  return completeRegionFile(parsed, result, { folder, here, problems: listSchemaProblems(result, parsed.value) });
+  const file = completeRegionFile(parsed, result, { folder, here, problems: listSchemaProblems(result, parsed.value) });
+  return 'problems' in file ? file : assumeIssuedCertificates(file);
+}
+
+/** Without the key, a new region has TLS, and one that 1.3.0 has built has none. Only the nodes can tell. */
+export function isTlsUnknown({ parsed, spec }: Pick<RegionFile, 'parsed' | 'spec'>): boolean {
+  return findValueAt(parsed.value, ['tls']) === undefined && !usesTls(spec);
+}
+
+/** The CA beside a file without `tls` shows that bootstrap has given the region the default. */
+function assumeIssuedCertificates(file: RegionFile): RegionFile {
+  if (!isTlsUnknown(file)) return file;
+  const spec = { ...file.spec, tls: { issue: 'internal' as const } };
+  const certificates = readCertificates(spec, file.folder);
+  return Object.keys(certificates).length === 0 ? file : { ...file, spec, certificates };
 }
 
 /** Parses a region file, and opens none of the files that it names. */
@@ -44,7 +64,10 @@ export function parseRegionSpec(text: string): Pick<RegionFile, 'spec'> | { prob
 }
 
 /** Returns the file with more keys, which name no further password. */
-export function replaceContent(file: RegionFile, value: unknown): RegionFile | { problems: Problem[] } {
+export function replaceContent<File extends Omit<RegionFile, 'passwords'>>(
+  file: File,
+  value: unknown,
+): File | { problems: Problem[] } {
   const parsed = { ...file.parsed, value };
   const read = checkRegionSpec(parsed);
   if ('problems' in read) return read;

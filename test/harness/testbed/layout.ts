@@ -25,6 +25,8 @@ export function layoutOf(name: string) {
     sshDir: `${dir}/admin-ssh`,
     adminHosts: `${dir}/admin-hosts`,
     /** If this file exists when a machine is switched on, it is the machine's /dev/vdb. */
+    /** If this folder exists when a container boots, the node has it at `sharedPath`, as it would an NFS export. */
+    sharedFolder: `${dir}/shared`,
     sharedDisk: `${dir}/shared-disk.raw`,
     saves: `${dir}/saves`,
     vcenter: {
@@ -86,3 +88,5 @@ export function hostsFile(nodes: readonly string[]): string {
   const lines = nodes.map((n) => `${addressOf(n)} ${n}`);
   return ['127.0.0.1 localhost', '::1 localhost ip6-localhost ip6-loopback', ...lines, ''].join('\n');
 }
+
+export const sharedPath = '/srv/shared';

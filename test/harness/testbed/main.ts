@@ -152,6 +152,7 @@ async function runClient(folder: string, options: Request['options']): Promise<n
     database,
     user,
     passwords: 'md5' as const,
+    prefersTls: true,
     ...(password !== undefined && { password }),
     ...(ca !== undefined && { ca: readFileSync(ca, 'utf8') }),
   };

@@ -10,6 +10,7 @@ import {
   ipv6PrefixLength,
   nodeFiles,
   prefixLength,
+  sharedPath,
   type Layout,
 } from './layout.ts';
 import { commandOnMachine, isMachine } from './machine/access.ts';
@@ -40,6 +41,8 @@ export async function powerOn(layout: Layout, node: string, firmwareSeconds = 0)
     FIRMWARE: String(firmwareSeconds),
     GROUPS_OF_NODE: createGroups(layout, node).join(' '),
     MONITOR: files.monitor,
+    SHARED_FOLDER: layout.sharedFolder,
+    SHARED_PATH: sharedPath,
     SHARED_DISK: layout.sharedDisk,
     MACHINE: files.machine,
     SOCKET: files.socket,

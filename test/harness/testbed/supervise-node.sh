@@ -31,6 +31,9 @@ for library in "$ROOT"/usr/lib/*/systemd/libsystemd-shared-*.so; do
   if [[ $library =~ shared-([0-9]+) ]] && ((BASH_REMATCH[1] >= 258)); then export SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1; fi
 done
 
+shared=()
+if [ -d "$SHARED_FOLDER" ]; then shared=(--bind="$SHARED_FOLDER:$SHARED_PATH"); fi
+
 askedForReboot=133 # what systemd-nspawn --keep-unit exits with then
 while :; do
   wire || exit 1
@@ -38,7 +41,7 @@ while :; do
   plugIn
   SYSTEMD_NSPAWN_TMPFS_TMP=0 systemd-nspawn --quiet --boot --directory="$ROOT" --machine="$NETNS" --hostname="$NODE" \
     --register=no --keep-unit --settings=no --network-namespace-path="/run/netns/$NETNS" --capability=all \
-    --resolv-conf=off --timezone=off --link-journal=no --console=pipe
+    --resolv-conf=off --timezone=off --link-journal=no --console=pipe "${shared[@]}"
   code=$?
   unwire
   [ $code = $askedForReboot ] || exit $code

@@ -29,7 +29,8 @@ async function initRegion({ stage, folder }: Scene, heading: string): Promise<vo
   const { flags, fencing } = readExample(heading);
   rmSync(folder.file);
   folder.write('fencing.password', devicePassword);
-  const others = '--nodes db1=10.77.0.11,db2=10.77.0.12 --vip 10.77.0.100/24 --clients 10.77.0.0/24 --backups none --tls none --memory none --database vmdb_production --owner cloudforms';
+  const others =
+    '--nodes db1=10.77.0.11,db2=10.77.0.12 --vip 10.77.0.100/24 --clients 10.77.0.0/24 --backups none --tls none --memory none --database vmdb_production --owner cloudforms';
   await folder.expectExit(0, `init ${flags} ${others} --ssh-identity ${stage.testbed.layout.key}`);
   assert.deepEqual((parse(readFileSync(folder.file, 'utf8')) as { fencing: unknown }).fencing, fencing);
   // The nodes share this machine and its clock.

@@ -333,7 +333,10 @@ describe('cfha init', () => {
   it('writes the ssh flags into the file, and refuses an invalid one', async () => {
     const { said, terminal } = aTerminal();
     const init = (user: string | undefined) =>
-      initCommand({ answers, choices, ssh: { user, identity: '/root/key' }, fromCluster: false, output: undefined }, terminal);
+      initCommand(
+        { answers, choices, ssh: { user, identity: '/root/key' }, fromCluster: false, output: undefined },
+        terminal,
+      );
     expect([await init('no name'), await init(undefined)]).toEqual([2, 0]);
     expect(said.err).toMatch(/^cfha: ssh\.user: given/);
     expect(parse(said.out)).toHaveProperty('ssh', { identity: '/root/key' });
