@@ -66,6 +66,7 @@ export function buildStatusJson(facts: Region, status: RegionStatus) {
     pause: status.pause,
     schedule: describeScheduledSwitchover(view, facts.now),
     last_backup: describeBackups(view)[0],
+    encrypted: /\bsslmode\s*=\s*'?(require|verify-)/.test(view.parameters['primary_conninfo_opt'] ?? ''),
     fencing_proof: describeProofs(view),
     rejoins: listRejoins(view, facts.now),
     todo: status.todo,

@@ -91,6 +91,8 @@ export const statusSchema = z.looseObject({
   schedule: text.optional(),
   fencing_proof: text.optional(),
   last_backup: text.optional(),
+  /** Whether the standbys insist on TLS. */
+  encrypted: z.boolean().optional(),
   todo: z.string(),
 });
 
