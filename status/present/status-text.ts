@@ -71,11 +71,18 @@ export function listAnswers(status: StatusObject): readonly StatusLine[] {
     ...answer('Readers', status.readers_vip?.says),
     ...answer('Delayed reader', ...status.nodes.map(describeDelayedData)),
     ...answer('Preferred primary', status.preferred_primary?.says),
-    ...answer('Backups', status.last_backup === null ? 'none by cfha' : status.last_backup),
-    ...answer('TLS', status.encrypted === false ? 'none: rows cross the network in clear text' : undefined),
+    ...listProtections(status),
     ...(status.feeds ?? []).flatMap((one) => answer('Feed', describeFeed(one))),
     ...status.warnings.flatMap(({ says, code }) => answer('Warning', addCode(says, code))),
     ...answer('To do', status.todo),
+  ];
+}
+
+/** A status that has no such key does not know, and says nothing. */
+function listProtections({ last_backup: backup, encrypted }: StatusObject): readonly StatusLine[] {
+  return [
+    ...answer('Backups', backup === null ? 'none by cfha' : backup),
+    ...answer('TLS', encrypted === false ? 'none: rows cross the network in clear text' : undefined),
   ];
 }
 

@@ -66,7 +66,7 @@ export function buildStatusJson(facts: Region, status: RegionStatus) {
     pause: status.pause,
     schedule: describeScheduledSwitchover(view, facts.now),
     last_backup: describeBackups(view)[0],
-    encrypted: /\bsslmode\s*=\s*'?(require|verify-)/.test(view.parameters['primary_conninfo_opt'] ?? ''),
+    encrypted: isReplicationEncrypted(view),
     fencing_proof: describeProofs(view),
     rejoins: listRejoins(view, facts.now),
     todo: status.todo,
@@ -75,6 +75,9 @@ export function buildStatusJson(facts: Region, status: RegionStatus) {
 
 /** Only a pair of sites has `streams`. */
 type RegionNode = Required<{ [Key in keyof ReportedNode as Exclude<Key, 'streams'>]: ReportedNode[Key] }>;
+
+const isReplicationEncrypted = ({ parameters }: View): boolean =>
+  /\bsslmode\s*=\s*'?(require|verify-)/.test(parameters['primary_conninfo_opt'] ?? '');
 
 const listMeasuredLosses = (facts: Region) => facts.work?.losses && listLossesJson(facts);
 
