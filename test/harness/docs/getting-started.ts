@@ -1,6 +1,6 @@
 // docs/start/getting-started.md, block by block. The third node is the administrator's host, because the testbed's
 // `admin` is this machine.
-import { copyFileSync, readFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { runPackaging } from '../packages/packages.ts';
 import { strip } from '../region/kinds/bare-servers.ts';
@@ -57,6 +57,7 @@ async function makeBare(testbed: Testbed, node: string, blocks: readonly Block[]
 /** Provides what the page lists under "You need". */
 async function prepareHosts(testbed: Testbed, blocks: readonly Block[]): Promise<void> {
   const [deb = ''] = runPackaging(root, ['deb']);
+  mkdirSync(testbed.layout.sharedFolder, { recursive: true, mode: 0o700 });
   await testbed.up({ nodes: 3, say });
   const prepared = Object.entries(nodesOf).flatMap(([hosts, nodes]) => {
     const own = blocks.filter((block) => block.hosts === hosts);
