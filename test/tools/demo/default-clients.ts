@@ -8,7 +8,11 @@ import { clientDefaults } from '../../harness/testbed/client-process.ts';
 export const defaultClientsProgram = import.meta.filename;
 
 if (import.meta.main) {
-  const stop = startDefaultClients({ ...clientDefaults, password: readFileSync(process.argv[2] ?? '', 'utf8').trim() });
+  const stop = startDefaultClients({
+    ...clientDefaults,
+    prefersTls: true,
+    password: readFileSync(process.argv[2] ?? '', 'utf8').trim(),
+  });
   await text(process.stdin);
   process.stdout.write(JSON.stringify(await stop()));
 }

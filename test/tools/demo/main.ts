@@ -2,14 +2,19 @@
 import { text } from 'node:stream/consumers';
 import { parseArgs } from 'node:util';
 import { describeClientWaits, type ClientWait } from '../../../verify/measure/client-waits.ts';
+import { readCheckout } from '../../harness/cache/sources.ts';
+import { initRegion, listInitFlags, provideShare } from '../../harness/region/kinds/from-init.ts';
 import { primaryOf, unhealthy } from '../../harness/region/seen.ts';
-import { ensureExecutable, openStage, type Stage } from '../../harness/region/stage.ts';
+import { openStage, type Stage } from '../../harness/region/stage.ts';
 import { survive, untilFollows, type Survived } from '../../harness/region/survived.ts';
+import { sharedPath } from '../../harness/testbed/layout.ts';
 import { openTestbed } from '../../harness/testbed/testbed.ts';
 import { expect, untilFits } from '../../harness/waiting.ts';
+import { holdExecutable } from '../run/executable.ts';
 import { defaultClientsProgram } from './default-clients.ts';
 
 const usage = `scripts/demo [--name demo]      shows a region from bare servers to a survived failure, and leaves it running
+scripts/demo --mode async       the same in the mode of the reference architecture, in which a failover may lose commits
 scripts/demo --down             removes everything
 
 Needs root, on Debian 12 or later; about 5 minutes, and 5 more the first time.`;
@@ -17,6 +22,7 @@ Needs root, on Debian 12 or later; about 5 minutes, and 5 more the first time.`;
 const { values } = parseArgs({
   options: {
     name: { type: 'string', default: 'demo' },
+    mode: { type: 'string' },
     keep: { type: 'boolean', default: true },
     down: { type: 'boolean', default: false },
     help: { type: 'boolean', short: 'h', default: false },
@@ -47,7 +53,7 @@ async function show(stage: Stage): Promise<void> {
 function expectPromised(stage: Stage, { before, after, client, fenced, seen }: Survived): void {
   const vm = stage.testbed.status().nodes.find(({ name }) => name === before)?.vm;
   expect(primaryOf(seen) === after, `${after} is not the primary`);
-  expect(client.missing === 0, `${client.missing} acknowledged rows are missing`);
+  expect(client.missing === 0 || values.mode === 'async', `${client.missing} acknowledged rows are missing`);
   expect(
     fenced.some((entry) => entry.vm === vm && entry.result === 'ok'),
     `${before} was not fenced`,
@@ -86,14 +92,17 @@ async function tell(
 
 async function demo(): Promise<void> {
   title('Two bare servers with Debian 12, a vCenter that powers them, an administrator’s host');
-  await ensureExecutable(say);
+  await holdExecutable(readCheckout());
   const name = values.name;
   if (openTestbed(name).status().suite !== null) await openTestbed(name).down({ wipe: true });
-  const stage = await openStage(name, say);
-  say(indented(`${stage.nodes.join(' and ')} have booted.`));
+  const bare = await openStage(name, say);
+  await provideShare(bare);
+  say(indented(`${bare.nodes.join(' and ')} have booted, and share the directory ${sharedPath}.`));
 
-  title(`One file: ${stage.region.path}`);
-  say(indented(stage.region.text));
+  const mode = values.mode === undefined ? [] : ['--mode', values.mode];
+  title(`One file: cfha init ${[...listInitFlags(bare).flat(), ...mode].join(' ')}`);
+  const stage = await initRegion({ ...bare, say: (text) => say(indented(text)) }, ...mode);
+  say(`\n${indented(stage.region.text)}`);
 
   title(`One command: cfha bootstrap ${stage.region.path}`);
   await bootstrap(stage);
@@ -125,13 +134,12 @@ of its own WAL: what the new primary never got was kept and rewound (docs/concep
   await showStatus(stage);
 }
 
-/** The standby publishes its first measurements some seconds after it has started. */
+/** The standby publishes its first measurements some seconds after it has started. In mode async, a loss may remain. */
 async function showStatus({ on, cfha, region }: Stage): Promise<void> {
   title(`cfha status ${region.path}`);
+  const wanted = values.mode === 'async' ? /Failover works: +yes/ : /To do: +nothing/;
   const readStatus = () => on('admin', [cfha, 'status', region.path]);
-  const { stdout } = await untilFits('a failover works again', readStatus, (status) =>
-    /Failover works: +yes/.test(status.stdout),
-  );
+  const { stdout } = await untilFits('the region is healthy again', readStatus, (status) => wanted.test(status.stdout));
   say(indented(stdout.trimEnd()));
 }
 
@@ -151,6 +159,7 @@ Remove everything:
 async function main(): Promise<void> {
   if (values.help) return say(usage);
   if (process.getuid?.() !== 0) throw new Error('needs root: sudo scripts/demo');
+  if (![undefined, 'sync', 'async'].includes(values.mode)) throw new Error('--mode is sync or async');
   const testbed = openTestbed(values.name);
   if (values.down) return testbed.down({ wipe: true });
   try {

@@ -140,6 +140,9 @@ export const parts: readonly Part[] = [
   suite('aged', 'a busy region that is never rebuilt: the hundredth event ends like the first, and nothing piles up', {
     testbed: 'own',
   }),
+  suite('defaults', 'a new region is synchronous, encrypted, fenced and backed up; a running one stays as it is', {
+    testbed: 'own',
+  }),
   suite('devices', 'fencing by IPMI, outlets and libvirt: the manual’s examples, and devices that are wrong or slow', {
     testbed: 'own',
   }),
