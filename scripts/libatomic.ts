@@ -27,6 +27,7 @@ const replacementCode = Buffer.from(
 
 const versionNeedsTag = 0x6ffffffe;
 const jumpSlotRelocation = 7;
+const relativeRelocation = 8;
 
 /**
  * Removes the dependency on libatomic from an executable's bytes, in place. Throws if the ELF structure is not as
@@ -62,11 +63,11 @@ function writeReplacementCode({ elf, segments }: ElfFile): number {
 }
 
 /**
- * Makes calls of the libatomic function use the replacement: writes the replacement's address into the global offset
- * table, and removes the relocation.
+ * Makes calls of the libatomic function use the replacement. The executable is position-independent, so the loader
+ * must add its base to the replacement's address.
  */
 function redirectAtomicCalls(file: ElfFile, address: number): void {
-  const { elf, word, fileOffset, readTag, text } = file;
+  const { elf, fileOffset, readTag, text } = file;
   const first = fileOffset(readTag(dynamicTags.pltRelocations));
   const count = readTag(dynamicTags.pltRelocationsSize) / 24;
   const all = Array.from({ length: count }, (_, i) => first + i * 24);
@@ -77,8 +78,8 @@ function redirectAtomicCalls(file: ElfFile, address: number): void {
   );
   const [at] = ours;
   if (at === undefined) throw new Error(`${libatomicDependency.symbol} is not called as expected`);
-  elf.writeBigUInt64LE(BigInt(address), fileOffset(word(at)));
-  elf.writeBigUInt64LE(0n, at + 8); // R_X86_64_NONE
+  elf.writeBigUInt64LE(BigInt(relativeRelocation), at + 8);
+  elf.writeBigUInt64LE(BigInt(address), at + 16);
 }
 
 /**
