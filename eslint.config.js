@@ -155,6 +155,8 @@ export default tseslint.config(
       '@typescript-eslint/consistent-type-definitions': 'off',
       '@typescript-eslint/no-unused-vars': ['error', { argsIgnorePattern: '^_', varsIgnorePattern: '^_' }],
       '@typescript-eslint/no-confusing-void-expression': 'off',
+      // A written type is for the reader, also where the compiler could infer it.
+      '@typescript-eslint/no-unnecessary-type-annotations': 'off',
       // A switch counts once: an exhaustive one over a union is a table, not a maze.
       complexity: ['error', { max: 8, variant: 'modified' }],
       'max-depth': ['error', 3],

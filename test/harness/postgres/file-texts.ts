@@ -1,5 +1,5 @@
 // Random lines of pg_hba.conf and postgresql.conf, as people type them and editors save them. Many are invalid.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 type Text = fc.Arbitrary<string>;
 
@@ -39,4 +39,4 @@ const value = fc.oneof(
 );
 const settingName = oneOf('app.a', 'App.B', ' app.c', 'app.Ü', 'app.a.b', 'app.a$', '\ufeffapp.a', '#app.a');
 
-export const settingLine: Text = joined(settingName, oneOf(' = ', '=', ' ', '\t=\t', '', '\u00a0='), value, lineEnd);
+export const settingLine = joined(settingName, oneOf(' = ', '=', ' ', '\t=\t', '', '\u00a0='), value, lineEnd);

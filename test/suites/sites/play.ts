@@ -44,9 +44,9 @@ export async function play(pair: Pair, one: Case): Promise<Row> {
   const row = {
     case: one,
     ended,
-    report: report ?? undefined,
+    report,
     bothMs,
-    wrong: [...wrong, ...judged(one, report ?? undefined, bothMs), ...tooOften(one, seen)],
+    wrong: [...wrong, ...judged(one, report, bothMs), ...tooOften(one, seen)],
   };
   pair.say(tableText([row]));
   pair.say(

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { explainState } from '../../../agent/explain.ts';
 import { runAction } from '../../../agent/loop.ts';
 import { aCall, aNode, aSnapshotOfEachState, PretendRegion } from './pretend-region.ts';
@@ -79,7 +79,7 @@ describe('the explanation', () => {
     );
     const world = fc.record({ own: values, other: values, place, mode, quorate: fc.boolean(), fencing: fc.boolean() });
     await fc.assert(
-      fc.asyncProperty(world, async ({ own, other, place: where, mode: parameters, ...cluster }) => {
+      fc.property(world, async ({ own, other, place: where, mode: parameters, ...cluster }) => {
         const given = (all: object) =>
           Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined)) as Record<string, string>;
         const nodes = { db1: aNode('db1', { ...given(own), score: '1000' }), db2: aNode('db2', given(other), where) };
@@ -108,7 +108,7 @@ describe('the explanation', () => {
       restart: fc.constantFrom('true', 'false'),
     });
     await fc.assert(
-      fc.asyncProperty(region, async ({ state, own: { baseline, ...values }, role, later, lock, restart }) => {
+      fc.property(region, async ({ state, own: { baseline, ...values }, role, later, lock, restart }) => {
         // A stopped server reports no timeline, so what its promotion finds after the start is not foreseen.
         fc.pre(state !== 'stopped' || (!later && values.timeline.startsWith('00000001')));
         const marks = { ...(baseline === '' ? {} : { baseline }), ...(lock ? { promoting: 'yes' } : {}) };

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readAgentCall, readParameters, type Environment } from '../../../agent/invocation.ts';
 import { decide, type Action } from '../../../agent/decide.ts';
 import { formatReasonText } from '../../../agent/reasons.ts';
@@ -46,8 +46,8 @@ const machine = {
 };
 
 describe('an environment of garbage', () => {
-  it('is read into a call within bounds, with its problems named, and validated without a crash', () => {
-    fc.assert(
+  it('is read into a call within bounds, with its problems named, and validated without a crash', async () => {
+    await fc.assert(
       fc.property(environment, (env) => {
         const { parameters: values, problems } = readParameters(env);
         const call = { ...readAgentCall(env, values, 60_000), node: 'db1' };
@@ -62,8 +62,8 @@ describe('an environment of garbage', () => {
     );
   });
 
-  it('never closes a quoted value early', () => {
-    fc.assert(
+  it('never closes a quoted value early', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (value) => {
         const conf = formatRecoveryConf(aCall({ restore_command: value.replaceAll('\n', '') }));
         const line = /^restore_command = '(.*)'$/ms.exec(conf.split('\nrecovery_target_timeline')[0] ?? '');
@@ -119,8 +119,8 @@ describe('snapshots of garbage', () => {
       return aSnapshot({ ...state, session, notes, cluster: { nodes, quorate: true, fencing: true } });
     });
 
-  it('are decided, and a node that a primary called disconnected is never made ready for promotion', () => {
-    fc.assert(
+  it('are decided, and a node that a primary called disconnected is never made ready for promotion', async () => {
+    await fc.assert(
       fc.property(world, fc.constantFrom(...actions), (snapshot, action) => {
         const { steps, because } = decide(action, snapshot, aCall());
         if (because !== undefined) expect(formatReasonText(because)).not.toContain('\n');

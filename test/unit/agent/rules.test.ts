@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { calculateStandbyScore } from '../../../agent/rules/promotion-score.ts';
 import { selectStandbyStatus } from '../../../agent/rules/sync/standby-record.ts';
 import { buildSlotName } from '../../../agent/rules/settings/primary-conninfo.ts';
@@ -53,10 +53,10 @@ describe('rep_mode.conf', () => {
     ]);
   });
 
-  it('is read back into the same names, and other text into none', () => {
+  it('is read back into the same names, and other text into none', async () => {
     const names = fc.array(fc.stringMatching(/^[a-z0-9.-]{1,20}$/), { maxLength: 4 });
-    fc.assert(fc.property(names, (list) => expect(parseRepModeConf(formatRepModeConf(list))).toEqual(list)));
-    fc.assert(fc.property(fc.string(), (text) => parseRepModeConf(text) === undefined));
+    await fc.assert(fc.property(names, (list) => expect(parseRepModeConf(formatRepModeConf(list))).toEqual(list)));
+    await fc.assert(fc.property(fc.string(), (text) => parseRepModeConf(text) === undefined));
   });
 
   it('with external standbys names all that stream and are known, and is left alone if nothing changes', () => {

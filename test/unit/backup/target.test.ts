@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatTarget, parseTarget, type RestoreTarget } from '../../../backup/rules/target.ts';
 
 const nowMs = Date.UTC(2026, 11, 19, 12);
@@ -31,12 +31,12 @@ it.each([
   expect(parseTarget(text, nowMs)).toEqual({ problem: expect.stringContaining(cause) });
 });
 
-it('a printed target is read back equal, as the node of a restore does', () => {
+it('a printed target is read back equal, as the node of a restore does', async () => {
   const targets: fc.Arbitrary<RestoreTarget> = fc.oneof(
     fc.record({ kind: fc.constant('name'), name: fc.string({ minLength: 1, maxLength: 63 }) }),
     fc.record({ kind: fc.constant('time'), atMs: fc.integer({ min: 0, max: 4e12 }), micros: fc.nat(999) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(targets, (target) => expect(parseTarget(formatTarget(target), nowMs)).toEqual(target)),
     { seed: 1 },
   );

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseScriptOutput } from '../../../lib/host/processes/script-output.ts';
 import { formatServerFactsSql } from '../../../bootstrap/look/server-facts-sql.ts';
 import { parseSurvey, formatSurveyScript } from '../../../bootstrap/survey/survey.ts';
@@ -157,7 +157,7 @@ describe('no reader', () => {
     await Promise.resolve();
   });
 
-  it('crashes on garbage otherwise than by saying so', () => {
+  it('crashes on garbage otherwise than by saying so', async () => {
     const property = fc.property(fc.string(), (noise) => {
       try {
         parseLook(printed(`${look}\n${noise}`));
@@ -165,7 +165,7 @@ describe('no reader', () => {
         if (!(error instanceof OperationalError) && !(error instanceof SyntaxError)) throw error;
       }
     });
-    fc.assert(property, { numRuns: 200 });
+    await fc.assert(property, { numRuns: 200 });
   });
 
   it('takes the output of a failed script', () => {

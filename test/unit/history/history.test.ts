@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatReason } from '../../../agent/reasons.ts';
 import { describeEvidence, type DivergenceEvidence } from '../../../agent/rules/rejoin/divergence.ts';
 import { createOutputReader } from '../../../lib/host/hosts.ts';
@@ -193,11 +193,11 @@ describe('the history of a region', () => {
     expect(JSON.stringify(lines).match(/oldest|middle|latest/g)).toEqual(['oldest', 'middle', 'latest']);
   });
 
-  it('reads no other text as records', () => {
+  it('reads no other text as records', async () => {
     const outputs = splitRecording(plug.db2);
-    fc.assert(fc.property(fc.string(), (time) => expect(() => parseNodeRecords({ ...outputs, time })).toThrow()));
+    await fc.assert(fc.property(fc.string(), (time) => expect(() => parseNodeRecords({ ...outputs, time })).toThrow()));
     const records = (text: string) => parseNodeRecords({ ...outputs, log: `${text}\n${outputs.log}` });
-    fc.assert(fc.property(fc.string(), (text) => records(text).lines.length === records('').lines.length));
+    await fc.assert(fc.property(fc.string(), (text) => records(text).lines.length === records('').lines.length));
   });
 });
 

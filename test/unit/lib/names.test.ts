@@ -1,6 +1,6 @@
 // Names and paths keep their meaning, whatever their text is.
 import { expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import * as z from 'zod';
 import { formatCommandLine, splitCommandLine } from '../../../lib/host/processes/shell.ts';
 import { formatSshPath } from '../../../lib/host/ssh/ssh-paths.ts';
@@ -14,11 +14,11 @@ it.each(['constructor', 'toString', '__proto__'])('%s is a name like any other',
   expect(schema.safeParse(JSON.parse(`{ "${name}": "one" }`)).success).toBe(false);
 });
 
-it('a command line is split into the words from which it was formatted', () => {
+it('a command line is split into the words from which it was formatted', async () => {
   const property = fc.property(fc.array(fc.string()), (words) => {
     expect(splitCommandLine(formatCommandLine(words))).toEqual(words);
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });
 
 it.each([

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseRegionView } from '../../../lib/pacemaker/cib/region-view.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { parseUnreachableNodes } from '../../../lib/pacemaker/corosync/links.ts';
@@ -140,10 +140,10 @@ describe('the region in a CIB', () => {
     expect(parseRegionView(answer(failed), 'postgresql').nodes[1]?.reason).toBe('[LOCKED] locked');
   });
 
-  it('is refused when it is something else, with the resources there are', () => {
+  it('is refused when it is something else, with the resources there are', async () => {
     expect(() => parseRegionView(answer(recorded), 'mysql')).toThrow(/has: postgresql/);
     const cut = (text: string) => fc.integer({ min: 0, max: text.length - 1 }).map((at) => text.slice(0, at));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.string(), cut(recorded)), (text) =>
         readable(() => parseRegionView(answer(text), undefined)),
       ),
@@ -175,8 +175,8 @@ describe('the history of fencing', () => {
     ]);
   });
 
-  it('is empty if the output is something else', () => {
-    fc.assert(fc.property(fc.string(), (text) => parseFenceHistory(answer(text)).length === 0));
+  it('is empty if the output is something else', async () => {
+    await fc.assert(fc.property(fc.string(), (text) => parseFenceHistory(answer(text)).length === 0));
   });
 });
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { buildHealthAnswer, type HealthCheckResult } from '../../../serve/answer.ts';
 import { parseHealthRequest, type HealthRequest } from '../../../serve/paths.ts';
 import { readHealthState } from '../../../lib/postgres/server/health-state.ts';
@@ -201,7 +201,7 @@ describe('the answer', () => {
     expect(buildHealthAnswer(question(url), found)).toMatchObject({ status, body });
   });
 
-  it('is never 200 for a primary unless every proof is there', () => {
+  it('is never 200 for a primary unless every proof is there', async () => {
     const states = fc.constantFrom(undefined, primaryState, standbyState, { ...primaryState, mayWrite: false });
     const all = fc.record({
       state: states,
@@ -209,7 +209,7 @@ describe('the answer', () => {
       written: fc.boolean(),
       gateOpen: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(all, (found) => {
         const proven = found.state === primaryState && found.failure === undefined && found.written && found.gateOpen;
         expect(buildHealthAnswer(question('/primary'), found).status).toBe(proven ? 200 : 503);
@@ -255,7 +255,7 @@ it('the server’s row is read, or it is no answer', () => {
   expect(() => readHealthState(undefined)).toThrow('no row');
 });
 
-it('any value in a column is read, or refused with an operational error', () => {
+it('any value in a column is read, or refused with an operational error', async () => {
   const isHandled = (column: string, value: unknown): boolean => {
     try {
       return 'inRecovery' in readHealthState({ ...recorded, [column]: value });
@@ -263,7 +263,7 @@ it('any value in a column is read, or refused with an operational error', () => 
       return error instanceof OperationalError;
     }
   };
-  fc.assert(fc.property(fc.constantFrom(...Object.keys(recorded)), fc.anything(), isHandled));
+  await fc.assert(fc.property(fc.constantFrom(...Object.keys(recorded)), fc.anything(), isHandled));
 });
 
 it('the answer has the fields of Patroni’s documentation', () => {

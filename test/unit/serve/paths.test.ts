@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseHealthRequest } from '../../../serve/paths.ts';
 
 const primary = { asks: 'role', primary: true, standby: undefined };
@@ -64,7 +64,9 @@ describe('what is asked', () => {
     [`/standby?lag=${'9'.repeat(400)}`, 400],
   ])('%s is answered with %i', (url, status) => expect(parseHealthRequest(url)).toMatchObject({ status }));
 
-  it('whatever it is, it is answered', () => {
-    fc.assert(fc.property(fc.webPath(), fc.string(), (path, query) => void parseHealthRequest(`${path}?${query}`)));
+  it('whatever it is, it is answered', async () => {
+    await fc.assert(
+      fc.property(fc.webPath(), fc.string(), (path, query) => void parseHealthRequest(`${path}?${query}`)),
+    );
   });
 });

@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseWalHeader } from '../../../lib/postgres/wal/wal-header.ts';
 import { parseWalName, calculateSegmentNumber } from '../../../lib/postgres/wal/wal-names.ts';
 import { listArchive } from '../../../wal/archive-contents/listing.ts';
@@ -65,14 +65,14 @@ describe('names and headers', () => {
     expect(calculateSegmentNumber('0000000100000000', 1 << 24)).toBe(256n);
   });
 
-  it('garbage has no header, and never throws', () => {
+  it('garbage has no header, and never throws', async () => {
     expect(parseWalHeader(segment('a'))).toMatchObject({
       systemId,
       segmentBytes: 1 << 20,
       address: 0x100000n,
       timeline: 1,
     });
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => void parseWalHeader(Buffer.from(bytes))));
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => void parseWalHeader(Buffer.from(bytes))));
   });
 });
 

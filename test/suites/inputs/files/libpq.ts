@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { replaceFile } from '../../../../lib/host/files/disk.ts';
 import { findUser } from '../../../../lib/host/identity.ts';
 import type { Result } from '../../../../lib/host/processes/exec.ts';
@@ -17,8 +17,8 @@ import { findPasswordsWithLibpq, parseWithLibpq } from './libpq-oracle.ts';
 
 const textOf = (...pieces: readonly string[]): fc.Arbitrary<string> =>
   fc.string({ unit: fc.constantFrom(...pieces), maxLength: 6 });
-const sampleJoined = (...parts: readonly fc.Arbitrary<string>[]): readonly string[] =>
-  fc.sample(fc.tuple(...parts), { seed: 1, numRuns: 1000 }).map((texts) => texts.join(''));
+const sampleJoined = async (...parts: readonly fc.Arbitrary<string>[]): Promise<readonly string[]> =>
+  (await fc.sample(fc.tuple(...parts), { seed: 1, numRuns: 1000 })).map((texts) => texts.join(''));
 
 async function compareConnectionStrings(): Promise<void> {
   const value = textOf(' ', '\t', '\n', '\u00A0', "'", '"', '\\', 'ü', '#');
@@ -26,9 +26,9 @@ async function compareConnectionStrings(): Promise<void> {
   const location = textOf('a', ':', '@', '/', ',', '[::1]', '5', '%2F', '%', '+', '#');
   const query = textOf('host=a+b&', 'ssl=true&', 'user=%C3%BC&', 'port=&', '&');
   const texts = [
-    ...sampleJoined(key, value, key, value),
-    ...sampleJoined(value.map((password) => formatConninfo({ password, user: 'a' }))),
-    ...sampleJoined(fc.constantFrom('postgres://', 'postgresql://'), location, fc.constant('?'), query),
+    ...(await sampleJoined(key, value, key, value)),
+    ...(await sampleJoined(value.map((password) => formatConninfo({ password, user: 'a' })))),
+    ...(await sampleJoined(fc.constantFrom('postgres://', 'postgresql://'), location, fc.constant('?'), query)),
   ];
   const answers = await parseWithLibpq(texts);
   for (const [index, text] of texts.entries())
@@ -37,7 +37,7 @@ async function compareConnectionStrings(): Promise<void> {
 
 async function comparePasswordFiles({ root }: Server): Promise<void> {
   const query = { host: '::1', port: '5432', database: 'app', user: 'a b' };
-  const texts = sampleJoined(
+  const texts = await sampleJoined(
     fc.constantFrom('*:', '::1:', '\\:\\:1:', '\\*:', ' *:', '#*:', '\uFEFF*:'),
     fc.constantFrom('*:*:', '5432:app:', '5432:\\app:', '*:'),
     fc.constantFrom('*:', 'a b:', 'a b\\:', 'a b'),

@@ -1,7 +1,7 @@
 // cfha's readers of pg_hba.conf and postgresql.conf against PostgreSQL's views of the same files.
 import assert from 'node:assert/strict';
 import { appendFileSync, writeFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseAccessFile, type AccessRule } from '../../../../region/access/access-file.ts';
 import { decodeLosslessly, encodeLosslessly } from '../../../../lib/host/files/lossless-text.ts';
 import { parseAddressRange } from '../../../../lib/host/network/address.ts';
@@ -27,7 +27,7 @@ const rulesQuery = `SELECT line_number AS line, coalesce(type, '') AS type, data
 
 async function compareAccessFile(server: Server): Promise<void> {
   const { accessFile, layout } = await create(server);
-  const text = fc.sample(accessLine, { seed: 1, numRuns: 2000 }).join('\n');
+  const text = (await fc.sample(accessLine, { seed: 1, numRuns: 2000 })).join('\n');
   writeFileSync(accessFile.path, encodeLosslessly(text));
   const rows = await selectRows<AccessRule & { line: number }>(server, rulesQuery);
   const records = parseAccessFile(text, layout.version).filter(({ rule }) => rule !== undefined);
@@ -49,9 +49,9 @@ const settingsQuery = `SELECT lower(name COLLATE "C") AS name, setting AS value,
 
 async function compareSettings(server: Server): Promise<void> {
   const { data } = (await create(server)).layout;
-  const lines = fc
-    .sample(settingLine, { seed: 1, numRuns: 2000 })
-    .map((line) => decodeLosslessly(encodeLosslessly(line)));
+  const lines = (await fc.sample(settingLine, { seed: 1, numRuns: 2000 })).map((line) =>
+    decodeLosslessly(encodeLosslessly(line)),
+  );
   // The view abandons a file at its first error, so each line is a file.
   for (const [index, line] of lines.entries()) {
     writeFileSync(`${data}/line${String(index + 1)}`, encodeLosslessly(line));

@@ -1,5 +1,5 @@
 // Draws a table with its rows and its damage, and formats their SQL.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { quoteIdentifier, quoteLiteral } from '../../../../lib/postgres/sql/quoting.ts';
 import { firstId } from '../application/schema.ts';
 import { columnNames, keyTypes, texts, valueTypes } from './values.ts';

@@ -1,6 +1,6 @@
 // Draws schemas and values, damages their copy, and lets verify and repair restore it. The judge is the output of COPY.
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { mustFeed, runFeed } from '../../../harness/feed/command.ts';
 import type { World } from '../../../harness/feed/servers.ts';
 import { must, port, sql, untilTrue, type Instance } from '../../../harness/postgres/instance.ts';
@@ -60,9 +60,10 @@ async function listReportedTables(feed: Deployment): Promise<ReadonlySet<string>
 
 async function restoreDrawnTables(world: World, count: number, seed: number): Promise<void> {
   say(`     ${count} tables, drawn with --seed ${seed}`);
-  const tables = fc
-    .sample(drawnTables, { seed, numRuns: count, unbiased: true })
-    .map((table, at) => ({ ...table, name: `t${at}` }));
+  const tables = (await fc.sample(fc.noBias(drawnTables), { seed, numRuns: count })).map((table, at) => ({
+    ...table,
+    name: `t${at}`,
+  }));
   const feed = await deployTables(world, tables);
   const wanted = (await Promise.all([feed.global, ...feed.regions].map((one) => dump(one, tables)))).flat().toSorted();
   await mustFeed(feed, 'init', '--yes');

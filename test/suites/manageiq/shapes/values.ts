@@ -1,5 +1,5 @@
 // Column types, each with a generator of values in its input syntax.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 export const customTypesSql = `create extension citext; create extension hstore; create extension ltree;
  create type mood as enum ('', 'NULL', 'a,b'); create type duo as (a int, b text); create domain document as jsonb`;

@@ -2,7 +2,7 @@
 // records its input.
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatCommandLine } from '../../../../lib/host/processes/shell.ts';
 import type { Values } from '../../../../lib/pacemaker/cib/element.ts';
 import { formatAgentCommand } from '../../../../lib/pacemaker/fencing/agent-call.ts';
@@ -55,7 +55,9 @@ const options: readonly Values[] = [
 ];
 
 const mapText = fc.string({ unit: fc.constantFrom('DB1=', 'a', 'b', ',', ' ', ';', ':', '\\', '\\ '), maxLength: 6 });
-const randomMaps = fc.sample(mapText, { seed: 1, numRuns: 60 }).map((text) => ({ pcmk_host_map: `db1:${text}z` }));
+const randomMaps = (await fc.sample(mapText, { seed: 1, numRuns: 60 })).map((text) => ({
+  pcmk_host_map: `db1:${text}z`,
+}));
 
 /** Returns the options that the agent has got, as it understands them: `port` is `plug`, and the last line counts. */
 async function recordInput(release: Release, script: string): Promise<ReadonlyMap<unknown, unknown>> {

@@ -1,6 +1,6 @@
 // The reader and the edit of corosync.conf, and the first CIB, against a running Corosync.
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { writeFirstCibCall } from '../../../../bootstrap/files/cluster/first-cib.ts';
 import { linkOptionsCall } from '../../../../bootstrap/files/cluster/link-options.ts';
 import { quoted } from '../../../../lib/host/processes/shell.ts';
@@ -32,14 +32,14 @@ const writeFirstCib = (deadtime: string): string =>
 
 export const corosyncCases = [
   ...onEachDebian('system files: Pacemaker starts with the first CIB, which replaces no other', 'full', async (run) => {
-    const [text = ''] = fc.sample(spellings, { seed: 1, numRuns: 1 });
+    const [text = ''] = await fc.sample(spellings, { seed: 1, numRuns: 1 });
     const output = await run(`${writeFirstCib('3s')}; ${writeFirstCib('9s')}; ${start(text)}
 /usr/lib/pacemaker/pacemaker-based >/log 2>&1 &
 until cibadmin --query --local 2>/dev/null; do kill -0 $! || { cat /log; exit 1; }; sleep 0.1; done`);
     assert.match(output, /name="dc-deadtime" value="3s"/);
   }),
   ...onEachDebian('system files: cfha reads each spelling of corosync.conf as Corosync does', 'full', async (run) => {
-    for (const text of fc.sample(spellings, { seed: 1, numRuns: 3 })) {
+    for (const text of await fc.sample(spellings, { seed: 1, numRuns: 3 })) {
       const { name, token, twoNode, nodes, links } = parseCorosyncConf(text);
       const keys = ['totem.cluster_name', 'totem.token', 'quorum.two_node', 'nodelist.node.1.ring0_addr', pongCount];
       assert.deepEqual(
@@ -52,7 +52,7 @@ until cibadmin --query --local 2>/dev/null; do kill -0 $! || { cat /log; exit 1;
     'system files: an edit of corosync.conf is loaded, unless Corosync refuses it',
     'full',
     async (run) => {
-      for (const text of fc.sample(spellings, { seed: 2, numRuns: 2 })) {
+      for (const text of await fc.sample(spellings, { seed: 2, numRuns: 2 })) {
         const output = await run(`${start(text)}
 ${setPongCount('many')} || cmp /before /etc/corosync/corosync.conf
 ${setPongCount('1')}; corosync-cmapctl`);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import * as z from 'zod';
 import { agentParametersSchema } from '../../../../region/file/schema/agent.ts';
 import { settingsSchema } from '../../../../region/file/schema/settings.ts';
@@ -157,29 +157,29 @@ describe('for any input', () => {
   ];
   const awkward = fc.string({ unit: fc.constantFrom(...pieces) });
 
-  it.each(['any', 'flow'] as const)('what is written in the style %s reads back equal', (collectionStyle) => {
+  it.each(['any', 'flow'] as const)('what is written in the style %s reads back equal', async (collectionStyle) => {
     const values = fc.dictionary(awkward, fc.oneof(awkward, fc.integer(), fc.boolean(), fc.array(awkward)), {
       maxKeys: 3,
     });
     const property = fc.property(values, (value) => {
       expect(read(formatYaml(value, { collectionStyle }), z.unknown())).toEqual(value);
     });
-    fc.assert(property, seeded);
+    await fc.assert(property, seeded);
   });
 
-  it('the file of cfha init reads back equal', () => {
+  it('the file of cfha init reads back equal', async () => {
     const property = fc.property(awkward, awkward, (identity, username) => {
       const file = { ssh: { identity }, fencing: { options: { username } } };
       expect(read(formatCommentedFile(file), z.unknown())).toMatchObject(file);
     });
-    fc.assert(property, { ...seeded, numRuns: 20 });
+    await fc.assert(property, { ...seeded, numRuns: 20 });
   });
 
-  it('the reader gives the content, or problems with their lines', () => {
+  it('the reader gives the content, or problems with their lines', async () => {
     const property = fc.property(fc.constantFrom('', 'name: ', 'options:\n  '), awkward, (start, rest) => {
       const result = parseConfigText(start + rest, schema);
       return 'spec' in result || result.problems[0]?.at !== undefined;
     });
-    fc.assert(property, seeded);
+    await fc.assert(property, seeded);
   });
 });

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { stringify } from 'yaml';
 import {
   fingerprintFile,
@@ -27,7 +27,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 describe('a shell', () => {
   it('reads quoted words back as they are', async () => {
     const text = fc.string({ unit: 'binary-ascii' }).filter((word) => !word.includes('\0'));
-    const property = fc.asyncProperty(fc.array(text, { minLength: 1, maxLength: 5 }), async (words) => {
+    const property = fc.property(fc.array(text, { minLength: 1, maxLength: 5 }), async (words) => {
       const { stdout } = await localExec({ argv: ['sh', '-c', `printf '%s\\0' ${formatCommandLine(words)}`] });
       expect(stdout.split('\0').slice(0, -1)).toEqual(words);
     });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseCorosyncConf } from '../../../../lib/pacemaker/corosync/conf.ts';
 import { meaning, spellings } from './corosync-spellings.ts';
 
@@ -53,8 +53,8 @@ describe('corosync.conf', () => {
     expect(parseCorosyncConf(pair.replace('two_node: 1', line))).toMatchObject(votes);
   });
 
-  it('has one meaning in every spelling', () => {
-    fc.assert(
+  it('has one meaning in every spelling', async () => {
+    await fc.assert(
       fc.property(spellings, (text) => {
         expect(parseCorosyncConf(text)).toEqual(meaning);
       }),
@@ -62,8 +62,8 @@ describe('corosync.conf', () => {
     );
   });
 
-  it('of any text is read without an error', () => {
-    fc.assert(fc.property(fc.string(), (text) => void parseCorosyncConf(text)));
+  it('of any text is read without an error', async () => {
+    await fc.assert(fc.property(fc.string(), (text) => void parseCorosyncConf(text)));
   });
 
   it('that is cut off anywhere, or none, is read without a failure, and never with votes it does not have', () => {

@@ -1,5 +1,5 @@
 // One corosync.conf in the many spellings that mean the same to Corosync.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 const lines = `totem {
 version: 2

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { fitsHostMap, formatHostMap, parseHostMap } from '../../../../lib/pacemaker/fencing/host-map.ts';
 
 it.each([

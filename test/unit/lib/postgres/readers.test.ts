@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { OperationalError } from '../../../../lib/host/processes/exec.ts';
 import { selectLaterLsn, formatLsnDigits, parseLsn } from '../../../../lib/postgres/wal/lsn.ts';
 import { parsePidFile } from '../../../../lib/postgres/server/pidfile.ts';
@@ -28,18 +28,20 @@ describe('postmaster.pid', () => {
     }
   });
 
-  it('of a standalone backend, of pid 1 or of garbage, names no postmaster', () => {
+  it('of a standalone backend, of pid 1 or of garbage, names no postmaster', async () => {
     expect(parsePidFile(whole.replace('4711', '-4711'))).toBeUndefined();
     expect(parsePidFile(whole.replace('4711', '1'))).toBeUndefined();
-    fc.assert(fc.property(fc.string(), (text) => parsePidFile(text) === undefined || /^\s*\d+\s*\n\s*\//.test(text)));
+    await fc.assert(
+      fc.property(fc.string(), (text) => parsePidFile(text) === undefined || /^\s*\d+\s*\n\s*\//.test(text)),
+    );
   });
 });
 
 describe('a position in the WAL', () => {
-  it('becomes 16 digits that can be compared as text', () => {
+  it('becomes 16 digits that can be compared as text', async () => {
     expect(formatLsnDigits(parseLsn('16/B374D848') ?? 0n)).toBe('00000016B374D848');
     const lsn = fc.bigInt({ min: 0n, max: 0xffffffffffffffffn });
-    fc.assert(fc.property(lsn, lsn, (a, b) => a < b === formatLsnDigits(a) < formatLsnDigits(b)));
+    await fc.assert(fc.property(lsn, lsn, (a, b) => a < b === formatLsnDigits(a) < formatLsnDigits(b)));
   });
 
   it('is not guessed from other text', () => {
@@ -107,10 +109,10 @@ describe("the server's row", () => {
     expect(() => readServerStatus(undefined)).toThrow(OperationalError);
   });
 
-  it('of garbage is refused, never half read', () => {
+  it('of garbage is refused, never half read', async () => {
     const value = fc.oneof(fc.string(), fc.boolean(), fc.integer(), fc.constant(null));
     const garbage = fc.record(Object.fromEntries(Object.keys(row).map((key) => [key, value])));
-    fc.assert(
+    await fc.assert(
       fc.property(garbage, (candidate) => {
         try {
           return typeof readServerStatus(candidate).inRecovery === 'boolean';

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseDuration, parseDurationIn } from '../../../../lib/units/duration.ts';
 
 it.each(['90m', '90min', '90 Minutes', '1.5h', '1h30m', '1 hr 30 min', '5400s', '5400000ms', 'PT1H30M'])(
@@ -27,7 +27,7 @@ it('a plain number has the unit of its option', () => {
   expect(parseDurationIn('seconds', '1.1h')).toBe(3960);
 });
 
-it('the parts of a duration add up, in each notation', () => {
+it('the parts of a duration add up, in each notation', async () => {
   const property = fc.property(fc.nat(999), fc.nat(999), fc.nat(999), (days, minutes, seconds) =>
     [
       `${days}d${minutes}m${seconds}s`,
@@ -35,12 +35,12 @@ it('the parts of a duration add up, in each notation', () => {
       `P${days}DT${minutes}M${seconds}S`,
     ].every((text) => parseDuration(text) === ((days * 1440 + minutes) * 60 + seconds) * 1000),
   );
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });
 
-it('no text gives NaN or a negative duration', () => {
+it('no text gives NaN or a negative duration', async () => {
   const texts = fc.stringMatching(/^[\d.,+ PTmshde-]{0,6}$/);
-  fc.assert(
+  await fc.assert(
     fc.property(texts, (text) => (parseDurationIn('seconds', text) ?? 0) >= 0),
     { seed: 1, numRuns: 1000 },
   );

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatSize, parseSize } from '../../../../lib/units/size.ts';
 
 it.each(['2GB', '2 GB', '2gb', '2G', '2GiB', ' 2048MB ', '2097152kB', '2147483648 bytes'])('%j is 2 GB', (text) => {
@@ -21,9 +21,9 @@ it.each([
   expect(formatSize(bytes)).toBe(text);
 });
 
-it('a printed size is read back, apart from its rounding', () => {
+it('a printed size is read back, apart from its rounding', async () => {
   const sizes = fc.tuple(fc.nat(5000), fc.nat(40)).map(([count, power]) => count * 2 ** power);
-  fc.assert(
+  await fc.assert(
     fc.property(sizes, (bytes) => Math.abs((parseSize(formatSize(bytes)) ?? NaN) - bytes) <= bytes / 20),
     { seed: 1 },
   );

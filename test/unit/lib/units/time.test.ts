@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseTimeZone, utc } from '../../../../lib/units/time-zone.ts';
 import { parseTime, type TimeContext } from '../../../../lib/units/time.ts';
 
@@ -54,7 +54,7 @@ it.each([
   ['Europe/Berlin', '2026-10-25T01:00Z'],
   ['America/Santiago', '2026-09-06T04:00Z'],
   ['Australia/Lord_Howe', '2026-04-04T15:00Z'],
-])('while the clocks of %s change, their time is read back or called ambiguous', (timeZone, change) => {
+])('while the clocks of %s change, their time is read back or called ambiguous', async (timeZone, change) => {
   const clock = new Intl.DateTimeFormat('sv', { timeZone, dateStyle: 'short', timeStyle: 'medium' });
   const property = fc.property(fc.integer({ min: -9000, max: 9000 }), (seconds) => {
     const atMs = Date.parse(change) + seconds * 1000;
@@ -64,10 +64,10 @@ it.each([
       isRepeated ? { problem: expect.stringContaining('twice') } : { atMs, micros: 0 },
     );
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });
 
-it('any text gives a moment or a problem', () => {
+it('any text gives a moment or a problem', async () => {
   const texts = fc.oneof(
     fc.string(),
     fc.stringMatching(/^(\d{4}-[01]\d-[0-3]\d ?)?([0-2]\d:[0-6]\d)?(Z|[+-]\d{1,4}|\d{1,15}w)?$/),
@@ -76,5 +76,5 @@ it('any text gives a moment or a problem', () => {
     const time = parseTime(text, inBerlin);
     return 'problem' in time || Number.isSafeInteger(time.atMs);
   });
-  fc.assert(property, { seed: 1, numRuns: 1000 });
+  await fc.assert(property, { seed: 1, numRuns: 1000 });
 });

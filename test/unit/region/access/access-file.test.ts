@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatRule, parseAccessFile, parseAccessRule } from '../../../../region/access/access-file.ts';
 import { formatAccessLine } from '../../../../region/access/access-line.ts';
 import { formatNewAccessFile, mergeRegionAccess } from '../../../../region/access/region-rules.ts';
@@ -13,15 +13,15 @@ const seeded = { seed: 1, numRuns: 150 };
 const anyFile = fc.array(fc.oneof(accessLine, fc.string({ unit: 'binary-ascii' }))).map((lines) => lines.join('\n'));
 
 describe('pg_hba.conf', () => {
-  it('gives back the value of each option that cfha writes', () => {
+  it('gives back the value of each option that cfha writes', async () => {
     const property = fc.property(fc.string({ minLength: 1 }), (map) => {
       const line = formatAccessLine({ type: 'local', database: ['a'], role: ['b'], options: { map } }, false);
       expect(parseAccessFile(`${line} # cfha\n`)).toMatchObject([{ marked: true, rule: { options: [`map=${map}`] } }]);
     });
-    fc.assert(property, seeded);
+    await fc.assert(property, seeded);
   });
 
-  it('consists of its entries, whatever it contains', () => {
+  it('consists of its entries, whatever it contains', async () => {
     const property = fc.property(anyFile, (file) => {
       expect(
         parseAccessFile(`${file}\n`)
@@ -29,16 +29,16 @@ describe('pg_hba.conf', () => {
           .join('\n'),
       ).toBe(file);
     });
-    fc.assert(property, seeded);
+    await fc.assert(property, seeded);
   });
 
-  it('is complete after one merge, and keeps the text of each remaining line', () => {
+  it('is complete after one merge, and keeps the text of each remaining line', async () => {
     const property = fc.property(anyFile, anyFile, (before, after) => {
       const { text, foreign } = merge(`${before}\n${fresh}${after}`);
       expect(merge(text)).toMatchObject({ text, missing: [], former: [], removed: [] });
       for (const record of foreign) expect(text).toContain(record.text);
     });
-    fc.assert(property, seeded);
+    await fc.assert(property, seeded);
   });
 
   it.each(['\r\n', ' \n', '\t\r\n'])('with the line end %j loses only a rule that has left the region file', (end) => {

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { stringify } from 'yaml';
 import { parseRegionFile } from '../../../../region/file/region-file.ts';
 import { aFile } from '../../bootstrap/pretend-hosts.ts';
@@ -217,13 +217,13 @@ describe('a bad region file', () => {
     expect(problems(text).map(({ expected }) => expected)).toContainEqual(expect.stringMatching(question));
   });
 
-  it('never crashes the reader', () => {
+  it('never crashes the reader', async () => {
     const text = stringify(aFile);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(text.length), fc.string(), (at, noise) => void problems(text.slice(0, at) + noise)),
       { numRuns: 200 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.jsonValue(), (value) => void problems(stringify(value))),
       { numRuns: 200 },
     );

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import * as z from 'zod';
 import { regionFileSchema } from '../../../../region/file/schema.ts';
 import { buildJsonSchema } from '../../../../region/file/json-schema.ts';
@@ -59,7 +59,7 @@ describe('the JSON Schema and the reader', () => {
     expect([bySchema(file), byReader(file)]).toEqual([true, true]);
   });
 
-  it('agree about every change of a file, but for what no pattern can say', () => {
+  it('agree about every change of a file, but for what no pattern can say', async () => {
     const beyond = (file: unknown) => {
       // Bits after the prefix, and what the agent's parameters must be: the reader's alone.
       const { clients, parameters } =
@@ -71,7 +71,7 @@ describe('the JSON Schema and the reader', () => {
       if (readerTakes) expect({ file, schemaTakes }).toEqual({ file, schemaTakes: true });
       else if (!beyond(file)) expect({ file, schemaTakes }).toEqual({ file, schemaTakes: false });
     });
-    fc.assert(agree, { seed: 1, numRuns: 500 });
+    await fc.assert(agree, { seed: 1, numRuns: 500 });
   });
 
   it.each(listRegionFileKeys().map((key) => [key.path, key] as const))('%s has a description and a type', (_, key) => {

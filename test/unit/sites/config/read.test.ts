@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { stringify } from 'yaml';
 import { readVoterSecret, parsePairSpec } from '../../../../sites/config/pair-file.ts';
 import { aGlobalFile } from '../pretend-sites.ts';
@@ -86,8 +86,8 @@ describe('a bad file', () => {
       'second',
     ]);
   });
-  it('is no crash, whatever it holds', () => {
-    fc.assert(fc.property(fc.string(), (text) => void parsePairSpec(text)));
-    fc.assert(fc.property(fc.jsonValue(), (value) => void parsePairSpec(JSON.stringify(value))));
+  it('is no crash, whatever it holds', async () => {
+    await fc.assert(fc.property(fc.string(), (text) => void parsePairSpec(text)));
+    await fc.assert(fc.property(fc.jsonValue(), (value) => void parsePairSpec(JSON.stringify(value))));
   });
 });

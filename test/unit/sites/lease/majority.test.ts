@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { VoterReport } from '../../../../sites/lease/voter.ts';
 import {
   removeImplausibleReports,
@@ -30,14 +30,14 @@ describe('two sets of witnesses', () => {
   ])('of %d: %d begin where one may lie, else %d', (of, one, no) => {
     expect([countWitnessesNeeded(of, 1), countWitnessesNeeded(of, 0)]).toEqual([one, no]);
   });
-  it('that renew, and acquire, have an honest voter in common, whichever one lies', () => {
+  it('that renew, and acquire, have an honest voter in common, whichever one lies', async () => {
     const votes = fc.record({
       liar: fc.nat(4),
       first: fc.array(fc.boolean(), { minLength: 5, maxLength: 5 }),
       second: fc.array(fc.boolean(), { minLength: 5, maxLength: 5 }),
       size: fc.constantFrom(3, 5),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(votes, ({ liar, first, second, size }) => {
         const [goesOn, begins] = [first.slice(0, size), second.slice(0, size)];
         const both =
@@ -62,8 +62,8 @@ describe('the next epoch', () => {
   });
   it('is that of a site whose attempts came to nothing', () =>
     expect(calculateNextEpoch({ reports: reports(4, 4, 4), state: { ...none, requested: 3_000_000 } })).toBe(5));
-  it('rises by what one witness can claim at most', () => {
-    fc.assert(
+  it('rises by what one witness can claim at most', async () => {
+    await fc.assert(
       fc.property(fc.nat(1e6), fc.double({ min: 0, max: 1e12, noNaN: true }), (known, claim) => {
         const epochs = [known, known, Math.floor(claim)];
         return (

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { calculateQueryTimeoutMs } from '../../../../sites/lease/timing.ts';
 import type { Facts } from '../../../../sites/rules/facts.ts';
 import { isFailureCountDue, calculateNextLookMs } from '../../../../sites/rules/look-schedule.ts';
@@ -176,8 +176,8 @@ describe('the gate', () => {
       state: fc.record({ epoch: fc.nat(4), requested: fc.nat(4), followed: fc.nat(4), failures: fc.nat(4) }),
     })
     .map((some) => ({ ...aStandby, ...some }));
-  it('is never opened for good with witnesses, nor without a server that is, or is made, the primary', () => {
-    fc.assert(
+  it('is never opened for good with witnesses, nor without a server that is, or is made, the primary', async () => {
+    await fc.assert(
       fc.property(facts, (some) => {
         const done = steps(some);
         if (some.reports !== undefined && done.includes('open gate')) return false;
@@ -222,9 +222,9 @@ describe('the next look', () => {
     expect(pause(after(aPrimary), slow, false)).toBe(60_000);
     expect(pause(after(aPrimary), { interval: 1, failures: 2 })).toBe(500);
   });
-  it('of a primary whose standby does not answer still comes in time, whatever the file allows', () => {
+  it('of a primary whose standby does not answer still comes in time, whatever the file allows', async () => {
     const whole = fc.integer({ min: 1, max: 3600 });
-    fc.assert(
+    await fc.assert(
       fc.property(whole, fc.integer({ min: 1, max: 100 }), (interval, failures) => {
         const lease = calculateLeaseMs({ interval, failures });
         const asked = Math.min(1000, lease / 6); // of the voters, once more

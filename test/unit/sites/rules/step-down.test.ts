@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Facts } from '../../../../sites/rules/facts.ts';
 import { decideCheckStart } from '../../../../sites/rules/job-rules.ts';
 import { findFailoverObstacle, planRejoin } from '../../../../sites/rules/role-change.ts';
@@ -97,10 +97,10 @@ describe('whatever a server answers', () => {
     systemId: fc.constantFrom('7', '8', ''),
     position: fc.option(fc.bigInt({ min: 0n, max: 2n ** 64n }), { nil: undefined }),
   });
-  it('the site that the witnesses name continues', () => {
-    fc.assert(fc.property(answer, (other) => expect(steps({ ...aPrimary, other })).toEqual(['renew lease'])));
+  it('the site that the witnesses name continues', async () => {
+    await fc.assert(fc.property(answer, (other) => expect(steps({ ...aPrimary, other })).toEqual(['renew lease'])));
   });
-  it('no site disables its server at boot without a later epoch of the other', () => {
+  it('no site disables its server at boot without a later epoch of the other', async () => {
     const view = fc.option(
       fc.record({
         epoch: fc.nat(1),
@@ -119,7 +119,7 @@ describe('whatever a server answers', () => {
       }),
       { nil: undefined },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(answer, reports, (other, some) => {
         expect(steps({ ...aPrimary, other, reports: some })).not.toContain('start at boot');
       }),

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { OperationalError } from '../../../../lib/host/processes/exec.ts';
 import {
   decideSlotStep,
@@ -51,10 +51,10 @@ describe('the slot for the other site', () => {
     ['that retains no WAL is made again when the other site is back', { ...aPrimary, slot: lost }, { do: 'drop slot' }],
   ])('%s', (_, kept, step) => expect(decideSlotStep(kept)).toEqual(step));
 
-  it('never gives up WAL that a rewind would begin with', () => {
+  it('never gives up WAL that a rewind would begin with', async () => {
     const lsn = fc.bigInt(1n, 1000n);
     const any = fc.record({ from: lsn, redo: lsn, after: lsn, flushed: fc.option(lsn, { nil: undefined }), end: lsn });
-    fc.assert(
+    await fc.assert(
       fc.property(any, fc.boolean(), ({ from, after, ...rest }, inRecovery) => {
         const checkpoint = rest.redo + after;
         const step = decideSlotStep({

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseWalName } from '../../../../lib/postgres/wal/wal-names.ts';
 import type { ArchiveListing, WalFile } from '../../../../wal/archive-contents/listing.ts';
 import { getWalPosition } from '../../../../wal/archive-contents/listing.ts';
@@ -201,7 +201,7 @@ it('an empty archive has nothing to remove', () => {
   expect(pruned(found([])).remove).toEqual([]);
 });
 
-it('in every archive: exactly the files before the first needed one are removed, and a second run removes nothing', () => {
+it('in every archive: exactly the files before the first needed one are removed, and a second run removes nothing', async () => {
   const part = fc.integer({ min: 1, max: 30 });
   const need = fc.array(
     part.map((n) => ({ who: `s${n}`, from: lsn(n) })),
@@ -215,7 +215,7 @@ it('in every archive: exactly the files before the first needed one are removed,
     notes: need,
     keepDays: fc.integer({ min: 1, max: 9 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(archives, ({ files, backups, slots, standbys, notes, keepDays }) => {
       const all = [...files.map(([n, age]) => file(segmentName(n), age)), ...backups.map(([n, age]) => backup(n, age))];
       const at = now - day;

@@ -58,9 +58,7 @@ describe('a start gives on the command line', () => {
     [{ restore_command: 'false' }, { restore_command: '' }],
     [{ recovery_min_apply_delay: '1h' }, { recovery_min_apply_delay: '0' }],
     [{ hot_standby: 'off' }, { hot_standby: 'on' }],
-  ])('what outranks %j', (values, wanted) =>
-    expect(overWith(values as unknown as Record<string, string>)).toEqual(wanted),
-  );
+  ])('what outranks %j', (values, wanted) => expect(overWith(values)).toEqual(wanted));
 
   it.each([
     [{ recovery_target_time: '' }],
@@ -71,9 +69,7 @@ describe('a start gives on the command line', () => {
     [{ primary_slot_name: 'mine' }],
     [{ recovery_target_action: 'promote' }],
   ])('nothing where %j is set', (values) =>
-    expect(
-      buildSettingOverrides({ snapshot: stopped(values as unknown as Record<string, string>), call: aCall() }),
-    ).toEqual({}),
+    expect(buildSettingOverrides({ snapshot: stopped(values), call: aCall() })).toEqual({}),
   );
 
   it('its own conninfo and slot', () => {

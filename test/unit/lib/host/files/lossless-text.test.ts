@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { rewriteFile } from '../../../../../lib/host/files/disk.ts';
 import { decodeLosslessly, encodeLosslessly } from '../../../../../lib/host/files/lossless-text.ts';
 
@@ -10,10 +10,10 @@ const folder = mkdtempSync(join(tmpdir(), 'cfha-lossless-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 describe('a text in any encoding', () => {
-  it('gives its bytes back', () => {
+  it('gives its bytes back', async () => {
     const utf8 = fc.string({ unit: 'binary' }).map((text) => Buffer.from(text));
     const mixed = fc.array(fc.oneof(fc.uint8Array(), utf8)).map((parts) => Buffer.concat(parts));
-    fc.assert(
+    await fc.assert(
       fc.property(mixed, (bytes) => encodeLosslessly(decodeLosslessly(bytes)).equals(bytes)),
       { seed: 1, numRuns: 300 },
     );

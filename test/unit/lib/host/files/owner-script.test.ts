@@ -12,7 +12,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { writeFileArgv } from '../../../../../lib/host/files/transfer.ts';
 import { localExec } from '../../../../../lib/host/processes/local.ts';
 import { ownerScriptArgv, ownerShellFunctions, rootScriptArgv } from '../../../../../lib/host/files/owner-script.ts';
@@ -163,7 +163,7 @@ describe('a file that is put', () => {
 
   it('has whatever name: no word of it is read again by a shell', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.stringMatching(/^[^/\0.][^/\0]{0,20}$/), async (name) => {
+      fc.property(fc.stringMatching(/^[^/\0.][^/\0]{0,20}$/), async (name) => {
         const path = join(isRoot ? folder : theirs, name);
         const { code } = await localExec({
           argv: writeFileArgv({ path, mode: '0600', owner: isRoot ? 'root' : String(process.getuid?.()), bytes: 3 }),

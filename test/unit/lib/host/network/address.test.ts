@@ -1,6 +1,6 @@
 import { BlockList, isIP } from 'node:net';
 import { describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   findEnclosingNetwork,
   isInNetwork,
@@ -42,13 +42,13 @@ describe('an address', () => {
     expect([normalizeAddress(text), isSameAddress(text, short)]).toEqual([short, true]);
   });
 
-  it('keeps its value and its family in the short form', () => {
+  it('keeps its value and its family in the short form', async () => {
     const property = fc.property(anyAddress, (text) => {
       expect(isIP(normalizeAddress(text))).toBe(isIP(text));
       expect(parseAddressRange(normalizeAddress(text))).toEqual(parseAddressRange(text));
       expect(normalizeAddress(normalizeAddress(text))).toBe(normalizeAddress(text));
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 
   it.each([
@@ -97,7 +97,7 @@ describe('a network', () => {
     ['samenet', 'samenet'],
   ])('%s is in %s', (text, network) => expect(findEnclosingNetwork(text)).toBe(network));
 
-  it('contains the same addresses as for Node', () => {
+  it('contains the same addresses as for Node', async () => {
     const parts = fc.record({
       network: anyAddress,
       address: anyAddress,
@@ -113,6 +113,6 @@ describe('a network', () => {
       list.addSubnet(network, prefix, family);
       expect(isInNetwork(inner, `${network}/${prefix}`)).toBe(list.check(inner, family));
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 });

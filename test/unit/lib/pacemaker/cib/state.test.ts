@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { OperationalError } from '../../../../../lib/host/processes/exec.ts';
 import { findInstanceRole } from '../../../../../lib/pacemaker/cib/operations.ts';
 import { parseCluster, parseNodesAttributes } from '../../../../../lib/pacemaker/cib/state.ts';
@@ -119,10 +119,10 @@ describe('the CIB', () => {
     ).toBeUndefined();
   });
 
-  it('truncated anywhere or replaced by garbage is refused', () => {
+  it('truncated anywhere or replaced by garbage is refused', async () => {
     const text = cib(state('db2', transient));
     for (let n = 0; n < text.length; n += 7) expect(() => read(text.slice(0, n))).toThrow(OperationalError);
-    fc.assert(fc.property(fc.string(), (garbage) => expect(() => read(garbage)).toThrow(OperationalError)));
+    await fc.assert(fc.property(fc.string(), (garbage) => expect(() => read(garbage)).toThrow(OperationalError)));
     expect(() => read('<other/>')).toThrow('not a CIB');
     expect(() => parseCluster({ code: 102, stdout: '', stderr: 'Connection refused\n' }, 'pg')).toThrow(
       'Connection refused',

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, jest } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { OperationalError } from '../../../../../lib/host/processes/exec.ts';
 import { limits } from '../../../../../lib/limits.ts';
 import { parseXmlDocument } from '../../../../../lib/pacemaker/cib/xml-parser.ts';
@@ -32,8 +32,8 @@ function print({ name: tag, attributes, children }: Element): string {
 }
 
 describe('parseXmlDocument', () => {
-  it('reads every document back', () => {
-    fc.assert(
+  it('reads every document back', async () => {
+    await fc.assert(
       fc.property(element, (root) =>
         expect(parseXmlDocument(`<?xml version="1.0"?>\n<!-- x -->${print(root)}\n`)).toEqual(root),
       ),

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatConninfo, parseConninfo, parseConninfoOrEmpty } from '../../../../../lib/postgres/client/conninfo.ts';
 
 const awkward = fc.string({ unit: fc.constantFrom(...Array.from(' \t\n\u00A0\'"\\=%:@/?&[],aü')) });
@@ -20,18 +20,18 @@ describe('a connection string', () => {
     },
   );
 
-  it('reads back equal', () => {
+  it('reads back equal', async () => {
     const property = fc.property(awkward, awkward, (user, password) => {
       expect(parseConninfo(formatConninfo({ user, password }))).toEqual({ user, password });
     });
-    fc.assert(property, { seed: 1, numRuns: 300 });
+    await fc.assert(property, { seed: 1, numRuns: 300 });
   });
 
-  it('of any characters is read or refused, and keeps its meaning when it is written again', () => {
+  it('of any characters is read or refused, and keeps its meaning when it is written again', async () => {
     const property = fc.property(fc.constantFrom('', 'host=', 'postgres://'), awkward, (start, rest) => {
       const { host = '' } = parseConninfoOrEmpty(start + rest);
       expect(parseConninfo(formatConninfo({ host }))).toEqual({ host });
     });
-    fc.assert(property, { seed: 1, numRuns: 300 });
+    await fc.assert(property, { seed: 1, numRuns: 300 });
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { findPassword, formatPassfileLine } from '../../../../../lib/postgres/client/passfile.ts';
 
 const wanted = { host: 'localhost', port: '5432', database: 'postgres', user: 'monitor' };
@@ -12,7 +12,7 @@ describe('the password file', () => {
     expect(findPassword('*:5433:*:*:x\n', wanted)).toBeUndefined();
   });
 
-  it('reads back what is written, also after any comment and with CRLF', () => {
+  it('reads back what is written, also after any comment and with CRLF', async () => {
     const word = fc.string({ unit: fc.constantFrom(...Array.from(' \t:\\*#aü\u2028')), minLength: 1 });
     const property = fc.property(
       fc.tuple(word, word, word),
@@ -22,7 +22,7 @@ describe('the password file', () => {
         expect(findPassword(text, { ...wanted, user })).toBe(password);
       },
     );
-    fc.assert(property, { seed: 1, numRuns: 300 });
+    await fc.assert(property, { seed: 1, numRuns: 300 });
   });
 
   it('is not written with a line break in a password', () => {

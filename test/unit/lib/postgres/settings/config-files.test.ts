@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   readConfigFiles,
   parseServerOptions,
@@ -105,7 +105,7 @@ describe('the files of a server', () => {
       1,
     ],
   ])('%s', (...[, files, wanted, file, line]) => {
-    expect(read(files as unknown as Record<string, string>)['a']).toEqual({ value: wanted, file, line });
+    expect(read(files)['a']).toEqual({ value: wanted, file, line });
   });
 
   it.each([
@@ -113,7 +113,7 @@ describe('the files of a server', () => {
     ['itself twice', { '/etc/pg/main.conf': "include 'main.conf'\ninclude 'main.conf'" }],
     ['a thousand files', { '/etc/pg/main.conf': "include 'b'\n".repeat(1001), '/etc/pg/b': '' }],
   ])('a file that includes %s is not read to its end', (_, files) => {
-    expect(() => read(files as unknown as Record<string, string>)).toThrow(UnreadableSettings);
+    expect(() => read(files)).toThrow(UnreadableSettings);
   });
 
   it('that is no file is not read around', () => {
@@ -121,8 +121,8 @@ describe('the files of a server', () => {
     expect(() => readConfigFiles('/c', '/data', pipe)).toThrow('/c is not a regular file');
   });
 
-  it('of any content are read or refused', () => {
-    fc.assert(
+  it('of any content are read or refused', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (text) => {
         expect(typeof read({ '/etc/pg/main.conf': text })).toBe('object');
       }),

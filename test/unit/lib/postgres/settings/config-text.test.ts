@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { changeIncludeLine } from '../../../../../agent/rules/settings/include-line.ts';
 import {
   appendConfigLines,
@@ -15,28 +15,28 @@ const anyValue = anyText.filter((text) => !text.includes('\0'));
 const anyFile = fc.array(fc.oneof(settingLine, anyText)).map((lines) => lines.join('\n'));
 
 describe('a configuration file', () => {
-  it('gives back each value that is appended', () => {
+  it('gives back each value that is appended', async () => {
     const property = fc.property(anyFile, anyValue, (file, value) => {
       const text = appendConfigLines(file, [`added = ${quoteConfigValue(value)}`]);
       expect(parseConfigText(text)).toMatchObject([...parseConfigText(file), { name: 'added', value }]);
     });
-    fc.assert(property, seeded);
+    await fc.assert(property, seeded);
   });
 
-  it('keeps all other text when a setting is removed', () => {
+  it('keeps all other text when a setting is removed', async () => {
     const property = fc.property(anyFile, anyFile, (before, after) => {
       const text = `${before}\n Removed\t'x' \r\n${after}`;
       expect(removeConfigLines(text, ({ name }) => name === 'removed')).toBe(`${before}\n${after}`);
     });
-    fc.assert(property, seeded);
+    await fc.assert(property, seeded);
   });
 
-  it('has the include line of the agent once, also after an editor has changed the line end', () => {
+  it('has the include line of the agent once, also after an editor has changed the line end', async () => {
     const property = fc.property(anyFile, anyValue, (file, path) => {
       const saved = changeIncludeLine(`${file}\n`, path, true).replace(/\n$/, ' \r\n');
       expect(changeIncludeLine(saved, path, true)).toBe(saved);
       expect(changeIncludeLine(saved, path, false)).toBe(`${file}\n`);
     });
-    fc.assert(property, seeded);
+    await fc.assert(property, seeded);
   });
 });
