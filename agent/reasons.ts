@@ -142,8 +142,10 @@ export const reasons = {
     `not promoted: ${r.node} shut down cleanly at ${r.end}, this node has ${r.position === '' ? 'nothing' : r.position}. Pacemaker can promote ${r.node} again without loss`,
   WAL_FETCHED: (r: { node: string; bytes: number }) =>
     `this node now has all WAL of ${r.node}, of which ${r.bytes} bytes had not been sent`,
-  WAL_NOT_FETCHED: (r: { node: string; because: string }) =>
-    `the promotion may lack the last WAL of ${r.node}, which could not be fetched in whole: ${r.because}`,
+  WAL_NOT_FETCHED: (r: { node: string; because: string; isKept: boolean }) =>
+    r.isKept
+      ? `not promoted without the WAL of ${r.node}: ${r.because}`
+      : `the promotion may lack the last WAL of ${r.node}, which could not be fetched in whole: ${r.because}`,
   PROMOTING: (r: { position: string; loss: string }) => `this node is being promoted at ${r.position}: ${r.loss}`,
   ARCHIVE_SILENT: (r: { seconds: number }) =>
     `restore_command has waited for one file for ${r.seconds} s: the server is restarted without restore_command. The next start enables the archive again`,

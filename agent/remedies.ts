@@ -150,7 +150,7 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
     'Nothing while there is a primary. If there is no primary, bring the last primary back: this node may lack acknowledged commits. To use its data and lose the difference: `cfha failover --to NODE --accept-loss all`.',
   WAL_FETCHED: 'Nothing: the former primary returns without a rewind.',
   WAL_NOT_FETCHED:
-    '`cfha history` names the loss after the former primary has returned. If the limit has passed, you can raise `cluster.wal_fetch_timeout`.',
+    'Nothing: in mode `async` the former primary starts again, with all commits. If it cannot start, repair it, or run `cfha failover --to NODE --accept-loss all`.',
   PROMOTING:
     'Nothing: the message states the possible loss. In asynchronous mode the loss in bytes is known only with `maximum_lag_on_failover`, because only then does the primary record its position.',
   SETTLING:

@@ -65,8 +65,8 @@ export type Step =
   /** Fails the action, and reports from the server's log why the server exited soon after its start. */
   | { readonly do: 'report ended server' }
   /**
-   * Appends the WAL of the node `from` to this standby's, whose positions are decimal LSNs. A failure does not fail the
-   * action.
+   * Appends the WAL of the node `from` to this standby's, whose positions are decimal LSNs. With `must`, the step lasts
+   * while WAL arrives, `limitMs` limits each pause, and a failure fails the action.
    */
   | {
       readonly do: 'fetch unsent WAL';
@@ -75,6 +75,7 @@ export type Step =
       readonly replayed: string;
       readonly systemId: string;
       readonly limitMs: number;
+      readonly must: boolean;
     }
   /** Like `start server`, this step waits only a few seconds. The next snapshots show the rest of a long recovery. */
   | { readonly do: 'promote server' }

@@ -7,9 +7,10 @@ import type { Goal } from '../plan/goal.ts';
 import { release010 } from './release-0.1.0.ts';
 import { release100 } from './release-1.0.0.ts';
 import { release120 } from './release-1.2.0.ts';
+import { release130 } from './release-1.3.0.ts';
 
 /** The oldest release comes first. */
-const earlierReleases = [release010, release100, release120];
+const earlierReleases = [release010, release100, release120, release130];
 
 /**
  * Returns the unreached goals. Drift is what the hosts would still lack if they had today's defaults; the rest is

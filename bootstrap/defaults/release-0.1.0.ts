@@ -20,7 +20,7 @@ const rewordFiles: ChangedDefault = (host, { spec, serverFiles, archiveFiles, fi
     ({ path, content }) =>
       path === firewallScriptPath
         ? formatFormerFirewallScript(spec)
-        : toFormerText(withoutWorkAhead(toFormerFirewallText({ path, content }, spec))),
+        : toFormerText(withoutWorkAhead(toFormerFirewallText({ path, content }, spec), spec)),
   );
 
 const markAccessRules: ChangedDefault = ({ access }, { spec, passwords, accessFile }) => {

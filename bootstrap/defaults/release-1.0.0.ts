@@ -10,6 +10,8 @@ import { fenceDirectoryDropInPath } from '../../region/inventory/paths.ts';
 import { selectFencingDelay } from '../../region/inventory/quorum-device.ts';
 import type { HostFacts } from '../look/facts.ts';
 import { renewFiles, type ChangedDefault, type EarlierRelease } from './release.ts';
+import type { RegionSpec } from '../../region/file/schema.ts';
+import { toFormerSettings } from './release-1.3.0.ts';
 
 const missingGrant = 'no archive status';
 
@@ -59,15 +61,16 @@ const sizeLikeAppliance: ChangedDefault = (host, { spec, layout, serverFiles }) 
   const position = Object.keys(others).indexOf('wal_level') + 1;
   const settings = Object.fromEntries(Object.entries(others).toSpliced(position, 0, ['max_worker_processes', workers]));
   return renewFiles(host, serverFiles, () =>
-    withoutWorkAhead(formatServerSettings({ ...spec, postgres: { ...postgres, settings } }, layout)),
+    withoutWorkAhead(formatServerSettings({ ...spec, postgres: { ...postgres, settings } }, layout), spec),
   );
 };
 
 /** Returns cfha.conf with the archive_command of the releases up to 1.0.0. */
-export const withoutWorkAhead = (content: string): string => content.replace(`${aheadVariable}=on `, '');
+export const withoutWorkAhead = (content: string, spec: RegionSpec): string =>
+  toFormerSettings(content, spec).replace(`${aheadVariable}=on `, '');
 
-const archiveAhead: ChangedDefault = (host, { serverFiles }) =>
-  renewFiles(host, serverFiles, ({ content }) => withoutWorkAhead(content));
+const archiveAhead: ChangedDefault = (host, { spec, serverFiles }) =>
+  renewFiles(host, serverFiles, ({ content }) => withoutWorkAhead(content, spec));
 
 /** The release set `fencing.delay` beside a quorum device too. */
 const dropFencingDelay: ChangedDefault = ({ cluster, corosync }, { spec }) => {

@@ -1,5 +1,5 @@
 // Creates the content of cfha.conf (PostgreSQL's settings for a region) and of the logrotate configuration.
-import { formatArchiveSettings } from './wal-archive.ts';
+import { findWalArchive, formatArchiveSettings } from './wal-archive.ts';
 import { quoteConfigValue } from '../../lib/postgres/settings/config-text.ts';
 import type { NodeLayout } from '../../region/inventory/node-layout.ts';
 import { groupLogDirectory, logrotatePath } from '../../region/inventory/paths.ts';
@@ -60,7 +60,7 @@ wal_retrieve_retry_interval = '1s'
 # In synchronous mode commits wait until a standby that does not answer is disconnected.
 wal_sender_timeout = '15s'
 
-${formatMemorySettings(spec)}${sizes}${formatSlotSettings(spec)}${logSettings[spec.postgres.log.rotate]}${formatLogShippingSettings(spec)}${formatArchiveSettings(spec)}${formatBackupSettings(spec)}${formatTlsSettings(spec, layout)}`;
+${formatCrashSettings(spec)}${formatMemorySettings(spec)}${sizes}${formatSlotSettings(spec)}${logSettings[spec.postgres.log.rotate]}${formatLogShippingSettings(spec)}${formatArchiveSettings(spec)}${formatArchiveTimeout(spec)}${formatBackupSettings(spec)}${formatTlsSettings(spec, layout)}`;
 }
 
 /** Whether standbys synchronise the primary's logical replication slots (PostgreSQL 17). */
@@ -77,13 +77,25 @@ hot_standby_feedback = on
 `;
 }
 
+export function formatCrashSettings({ postgres }: RegionSpec): string {
+  if (postgres.replication.mode !== 'sync') return '';
+  return `# A restart in place would show commits that no standby has, and that a failover would then lose.
+restart_after_crash = off
+
+`;
+}
+
+/** A segment that ends early keeps its 16 MB unless it is compressed. */
+export function formatArchiveTimeout(spec: RegionSpec): string {
+  const archive = findWalArchive(spec);
+  if (archive === undefined) return '';
+  const isCompressed = archive.by === 'repository' || (archive.by === 'cfha' && archive.compression === 'zstd');
+  return `# The archive lacks at most this time.\narchive_timeout = '${isCompressed ? '1min' : '5min'}'\n`;
+}
+
 function formatBackupSettings({ backup, pair, postgres: { archive, version = 0 } }: RegionSpec): string {
-  if (backup === undefined) return '';
-  const summaries =
-    (pair ?? archive?.directory) !== undefined && version >= 17
-      ? '# For incremental backups.\nsummarize_wal = on\n'
-      : '';
-  return `# The archive lacks at most an hour, also while a long backup delays the hourly marker.\narchive_timeout = '1h'\n${summaries}`;
+  const isIncremental = backup !== undefined && (pair ?? archive?.directory) !== undefined && version >= 17;
+  return isIncremental ? '# For incremental backups.\nsummarize_wal = on\n' : '';
 }
 
 const logSettings = {

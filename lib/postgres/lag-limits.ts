@@ -34,6 +34,8 @@ export const lagLimits = {
   cutover: 256 * megabyte,
   /** The check `LAG` of `cfha sites verify`: a failover to the other site would lose a whole segment. */
   siteCheck: 16 * megabyte,
+  /** The default of `postgres.replication.max_lag`: no standby is promoted unasked if it is known to lack more. */
+  asynchronousLoss: 16 * megabyte,
   /** The default of `failover.max_loss_mb`: no site takes over by itself if it is known to lack more. */
   siteLoss: 16 * megabyte,
 } as const;

@@ -45,7 +45,7 @@ export const failoverActions = {
     guard: 'that WAL begins with the standby’s own last pages',
     uses: {
       sessions: 1,
-      time: '`cluster.wal_fetch_timeout`',
+      time: '`cluster.wal_fetch_timeout`; in mode async, as long as WAL arrives, up to half the timeout of the promotion',
       io: 'the unsent WAL; room for three more segments stays free',
     },
     remembers: 'one attempt for each promotion; none from a node that has failed the test for 30 s',

@@ -1,11 +1,11 @@
-// Executes the step that fetches the unsent WAL of the last primary. A failure does not fail the promotion.
+// Executes the step that fetches the unsent WAL of the last primary.
 import { asServiceUser } from '../../../lib/host/files/as-owner.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { formatErrorMessage } from '../../../lib/host/system-error.ts';
 import { createMembersReader } from '../../../lib/pacemaker/corosync/members.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import { readConfiguredValues } from '../../../lib/postgres/data/crash-recovery.ts';
-import { requestWal, type WalEndpoint } from '../../../lib/postgres/wal/unsent/channel.ts';
+import { requestWal, WalRefusal, type WalEndpoint } from '../../../lib/postgres/wal/unsent/channel.ts';
 import { appendWal, type Standby } from '../../../lib/postgres/wal/unsent/receiver.ts';
 import { replayPastEnd } from '../../../lib/postgres/wal/unsent/replay.ts';
 import { unsentWalPort } from '../../../meta/wal/unsent.ts';
@@ -29,20 +29,41 @@ function describeStandby({ received, replayed, systemId }: FetchStep, { call, us
   return { data, user, systemId, received: BigInt(received), replayed: BigInt(replayed), archivesAlways };
 }
 
+type Limit = Readonly<{ signal: AbortSignal; watch: (pieces: AsyncIterable<Buffer>) => AsyncIterable<Buffer> }>;
+
+function createLimit({ limitMs, must }: FetchStep, context: ActionContext): Limit {
+  const controller = new AbortController();
+  const abortAfter = (ms: number, because: string): NodeJS.Timeout =>
+    setTimeout(() => controller.abort(new OperationalError(because)), ms).unref();
+  // The rest of the action's time belongs to the promotion.
+  const totalMs = Math.ceil(Math.min(must ? Infinity : limitMs, timeLeftMs(context) / 2));
+  abortAfter(totalMs, `the limit of ${totalMs} ms has passed`);
+  async function* watch(pieces: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+    const pause = abortAfter(limitMs, `nothing has arrived for ${limitMs} ms`);
+    for await (const piece of pieces) {
+      yield piece;
+      pause.refresh();
+    }
+    clearTimeout(pause);
+  }
+  return { signal: controller.signal, watch };
+}
+
 export async function executeFetchStep(step: FetchStep, context: ActionContext): Promise<StepOutcome> {
   const node = step.from;
-  // The rest of the action's time belongs to the promotion.
-  const limitMs = Math.ceil(Math.min(step.limitMs, timeLeftMs(context) / 2));
-  const signal = AbortSignal.timeout(limitMs);
+  const { signal, watch } = createLimit(step, context);
   try {
     const endpoint = findEndpoint(step, context);
     const standby = describeStandby(step, context);
-    const bytes = await appendWal(standby, (request) => requestWal(request, endpoint, signal));
+    const bytes = await appendWal(standby, (request) => watch(requestWal(request, endpoint, signal)));
     if (bytes > 0 && standby.replayed < standby.received)
       await replayPastEnd(buildSuperuserTarget(context), standby.received, signal);
     return { info: { code: 'WAL_FETCHED', node, bytes } };
   } catch (error) {
-    const because = signal.aborted ? `the limit of ${limitMs} ms has passed` : formatErrorMessage(error);
-    return { remark: { code: 'WAL_NOT_FETCHED', node, because } };
+    const because = formatErrorMessage(signal.aborted ? signal.reason : error);
+    // A node that cannot read its own WAL has lost those commits, and could not restart with them.
+    const isKept = step.must && !(error instanceof WalRefusal);
+    const reason = { code: 'WAL_NOT_FETCHED', node, because, isKept } as const;
+    return isKept ? { failed: reason } : { remark: reason };
   }
 }

@@ -7,17 +7,30 @@ import { listPeers } from '../../invocation.ts';
 import { isTurnedOffIn } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
 import { findNode, readAttribute } from '../attributes.ts';
+import { readAcceptedLoss } from './lag.ts';
+import { hasAllPeerWal } from './wal-completeness.ts';
+
+/** The watcher names its own node in `walSources`. Without a watcher the agent promotes at once, as `pgsql` does. */
+const listSources = ({ snapshot, call }: RuleArguments): readonly string[] =>
+  parseWalSources(readAttribute(snapshot, call, { node: call.node, key: 'walSources' }));
+
+/** In mode async that WAL has acknowledged commits, which a restart of the last primary would keep. */
+function isRequired(context: RuleArguments): boolean {
+  const { snapshot, call } = context;
+  if (call.parameters.rep_mode !== 'async' || !listSources(context).includes(call.node)) return false;
+  return readAcceptedLoss(snapshot, call) < 0 && !hasAllPeerWal(context);
+}
 
 /**
  * A primary that has published its `handover` has shut down cleanly, and so has sent everything. With
  * restart_on_promote, two histories can have one timeline.
  */
-function findSource({ snapshot, call }: RuleArguments): string | undefined {
+function findSource(context: RuleArguments): string | undefined {
+  const { snapshot, call } = context;
   if (call.parameters.restart_on_promote || isTurnedOffIn(snapshot, 'fetch_unsent_wal')) return undefined;
-  const reachable = parseWalSources(readAttribute(snapshot, call, { node: call.node, key: 'walSources' }));
   return listPeers(call).find(
     (node) =>
-      reachable.includes(node) &&
+      (listSources(context).includes(node) || isRequired(context)) &&
       findNode(snapshot, node)?.online === true &&
       readAttribute(snapshot, call, { node, key: 'dataStatus' }) === 'LATEST' &&
       readAttribute(snapshot, call, { node, key: 'handover' }) === undefined,
@@ -33,5 +46,6 @@ export function fetchUnsentWal(answer: ServerStatus, { snapshot, call }: RuleArg
   if (from === undefined || answer.received === undefined) return [];
   const limitMs = 1000 * (snapshot.cluster?.fetchSeconds ?? defaultFetchSeconds);
   const positions = { received: String(answer.received), replayed: String(answer.replayed ?? 0n) };
-  return [{ do: 'fetch unsent WAL', from, ...positions, systemId: answer.systemIdentifier, limitMs }];
+  const must = isRequired({ snapshot, call });
+  return [{ do: 'fetch unsent WAL', from, ...positions, systemId: answer.systemIdentifier, limitMs, must }];
 }

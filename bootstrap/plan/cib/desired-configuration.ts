@@ -38,6 +38,7 @@ import { formatAgentName, ownAgent } from '../../../meta/agent-names.ts';
 import { quoteConninfoValue } from '../../../lib/postgres/client/conninfo.ts';
 import { formatTurnedOff } from '../../../meta/automatic/turn-off.ts';
 import { formatFetchLimit } from '../../../meta/wal/unsent.ts';
+import { megabyte } from '../../../lib/units/size.ts';
 
 export const postgresAgent = formatAgentName(ownAgent);
 
@@ -192,6 +193,11 @@ function listReadersResources(spec: RegionSpec, layout: NodeLayout): DesiredReso
   });
 }
 
+function buildLagLimit({ postgres: { replication } }: RegionSpec): Values {
+  const { mode, max_lag: limit } = replication;
+  return mode === 'async' && typeof limit === 'number' ? { maximum_lag_on_failover: String(limit * megabyte) } : {};
+}
+
 function buildPostgresResource(spec: RegionSpec, layout: NodeLayout): DesiredResource {
   const { replication, port } = spec.postgres;
   const { timeouts, intervals } = spec.agent;
@@ -205,6 +211,7 @@ function buildPostgresResource(spec: RegionSpec, layout: NodeLayout): DesiredRes
     ...(replication.synchronous_standbys === undefined
       ? {}
       : { synchronous_standbys: String(replication.synchronous_standbys) }),
+    ...buildLagLimit(spec),
     node_list: spec.nodes.map((node) => node.name).join(' '),
     master_ip: findReplicationAddress(spec),
     repuser: replication.user,

@@ -7,6 +7,7 @@ import { waitForPrimary } from '../../harness/region/until.ts';
 import { shell } from '../../harness/region/words.ts';
 import { expectNoLoss } from '../../harness/region/writing.ts';
 import { awaitLossLine, expectEqualData, type Scene } from './region.ts';
+import { waitUntil } from '../../harness/waiting.ts';
 
 const marks = 'insert into marks default values;\n'.repeat(5);
 const addBallast = (megabytes: number): string =>
@@ -28,7 +29,8 @@ const ends: Readonly<Record<string, string>> = {
   'the postmaster freezes': 'kill -STOP $postmaster',
 };
 
-type Crash = Readonly<{ tail: string; end: string; before?: string }>;
+/** `staysPrimary`: the crashed server is to start again. */
+type Crash = Readonly<{ tail: string; end: string; before?: string; staysPrimary?: boolean }>;
 type Outcome = Readonly<{ lost: number; log: string; isRewound: boolean }>;
 
 const readAgentLog = (stage: Stage, node: string, since: string): Promise<string> =>
@@ -38,7 +40,7 @@ const readAgentLog = (stage: Stage, node: string, since: string): Promise<string
     `tail -c +${since} /var/log/pacemaker/pacemaker.log | grep -E 'WAL_(NOT_)?FETCHED|REWINDING|UNLOCKED' || :`,
   );
 
-async function crash(stage: Stage, { tail, end, before = '' }: Crash): Promise<Outcome> {
+async function crash(stage: Stage, { tail, end, before = '', staysPrimary = false }: Crash): Promise<Outcome> {
   const primary = await findPrimary(stage);
   const standby = stage.otherThan(primary);
   await awaitLossLine(stage, standby, /fetches that WAL/);
@@ -55,12 +57,17 @@ SQL
 ask -c 'select count(*) from marks'
 ${end}`;
   const acknowledged = Number(await shell(stage, primary, script));
-  await waitForPrimary(stage, standby);
-  const lost = acknowledged - Number(await sqlOn(stage, standby, 'select count(*) from marks'));
+  const next = staysPrimary ? primary : standby;
+  const hasServer = async () =>
+    (await stage.on(next, ['sh', '-c', `cd /; runuser -u postgres -- psql -XAtc 'select pg_is_in_recovery()'`]))
+      .stdout === 'f\n';
+  await waitUntil(`${next} takes writes`, hasServer, 300);
+  await waitForPrimary(stage, next);
+  const lost = acknowledged - Number(await sqlOn(stage, next, 'select count(*) from marks'));
   // After failures in a row, the watcher would wait ever longer.
   await shell(stage, standby, 'crm_resource --cleanup --resource=postgresql-clone');
   await untilHealthy(stage, 400);
-  await expectEqualData(stage, standby);
+  await expectEqualData(stage, next);
   const logs = await Promise.all(stage.nodes.map((node, n) => readAgentLog(stage, node, sizes[n]?.trim() ?? '')));
   return { lost, log: logs.join(''), isRewound: logs.join('').includes('REWINDING') };
 }
@@ -102,9 +109,10 @@ export async function cutHandover({ stage, folder }: Scene): Promise<void> {
       tail: `${addBallast(24)} select pg_switch_wal(); ${addBallast(8)} ${marks}`,
       end: 'kill -KILL $postmaster',
       before,
+      staysPrimary: true,
     });
-    stage.say(`     ${what}: ${/in whole: (.*?)(?: \]|$)/m.exec(log)?.[1] ?? log}`);
-    assert(log.includes('WAL_NOT_FETCHED') && lost === 5 && isRewound, log);
+    stage.say(`     ${what}: ${/without the WAL of \w+: (.*?)(?: \]|$)/m.exec(log)?.[1] ?? log}`);
+    assert(log.includes('WAL_NOT_FETCHED') && lost === 0 && !isRewound, log);
     await shell(stage, primary, undo);
   }
   const primary = await findPrimary(stage);
@@ -112,4 +120,17 @@ export async function cutHandover({ stage, folder }: Scene): Promise<void> {
   await awaitLossLine(stage, primary, new RegExp(`cannot fetch WAL from ${primary} at 5404/tcp \\(no answer\\)`));
   await shell(stage, primary, reopen);
   await awaitLossLine(stage, primary, /fetches that WAL/);
+}
+
+/** The transfer takes four times `cluster.wal_fetch_timeout`. */
+export async function fetchSlowly({ stage }: Scene): Promise<void> {
+  const primary = await findPrimary(stage);
+  const before = drop('tcp sport 5404 limit rate over 1 mbytes/second drop');
+  const { lost, log, isRewound } = await crash(stage, {
+    tail: addBallast(8) + marks,
+    end: 'kill -KILL $postmaster',
+    before,
+  });
+  await shell(stage, primary, reopen);
+  assert(log.includes('WAL_FETCHED') && lost === 0 && !isRewound, log);
 }

@@ -1,7 +1,7 @@
 // The handover of a crashed primary's unsent WAL.
 import { onTestbed, type RegionCase } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
-import { cutHandover, loseNothing } from './crashes.ts';
+import { cutHandover, fetchSlowly, loseNothing } from './crashes.ts';
 import { inRegion } from './region.ts';
 import { tellLoss, tellSynchronousLoss } from './told-loss.ts';
 
@@ -12,11 +12,17 @@ const cases = ([13, 18] as const).flatMap((version): RegionCase[] => [
     play: inRegion(version, loseNothing),
   },
   {
-    name: `PostgreSQL ${version}: the failover comes although the handover is cut off, at each step`,
+    name: `PostgreSQL ${version}: the primary restarts with all commits if the handover is cut off, at each step`,
     level: 'full',
     play: inRegion(version, cutHandover),
   },
 ]);
+
+const slowLink: RegionCase = {
+  name: 'the unsent WAL is fetched for as long as it arrives',
+  level: 'release',
+  play: inRegion(15, fetchSlowly),
+};
 
 const toldLoss: RegionCase = {
   name: 'a power loss discards commits: both nodes tell that until it is confirmed, and print one history',
@@ -32,7 +38,7 @@ const synchronousLoss: RegionCase = {
 };
 
 await runSuite({
-  cases: [...cases, toldLoss, synchronousLoss],
+  cases: [...cases, slowLink, toldLoss, synchronousLoss],
   labels: ['data-safety'],
   play: onTestbed({ name: 'tail', from: 'bare' }),
 });

@@ -16,7 +16,9 @@ async function awaitTold(stage: Stage, commits: readonly number[]): Promise<void
     const { todo } = (await untilFits(
       `${node} tells the losses [${commits.join()}]`,
       read,
-      (status) => status?.code === 0 && status.discarded?.map((one) => one.commits).join() === commits.join(),
+      (status) =>
+        status?.code === (commits.length > 0 ? 3 : 0) &&
+        status.discarded?.map((one) => one.commits).join() === commits.join(),
     )) ?? { todo: '' };
     assert.equal(todo.includes('cfha confirm-loss'), commits.length > 0, todo);
   }

@@ -16,7 +16,7 @@ function countLosses(fetchesWal: boolean): number {
   return results.filter(({ counts }) => counts.lost > 0).length;
 }
 
-it('async: a crash loses the unsent commits only if the fetch is off, or breaks off', () => {
+it('async: a crash loses the unsent commits only if the fetch is off', () => {
   expect(countLosses(false)).toBeGreaterThan(15);
-  expect(countLosses(true)).toBeLessThan(6);
+  expect(countLosses(true)).toBe(0);
 });

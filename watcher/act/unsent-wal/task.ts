@@ -1,5 +1,5 @@
-// Offers this node's WAL, and tells the agent whose WAL it can fetch. So no promotion waits for a closed port or an
-// older cfha.
+// Offers this node's WAL, and tells the agent whose WAL it can fetch. So no promotion in mode sync waits for a closed
+// port. The node's own name tells the agent that a watcher runs, which would restart a failed primary.
 import { monotonicMs } from '../../../lib/host/clock.ts';
 import { formatErrorMessage } from '../../../lib/host/system-error.ts';
 import { findNode, getAttribute } from '../../../lib/pacemaker/cib/region-view.ts';
@@ -58,7 +58,8 @@ export function createUnsentWalTask(): Actor<WalSources> {
       const answers = await greetPeers(members, context);
       const judged = judgeSources({ sources: readSources(context), failures }, answers, monotonicMs());
       ({ failures } = judged);
-      await publishSources(judged.sources, context);
+      const own = members.own.name.toLowerCase();
+      await publishSources([...new Set([own, ...judged.sources])].toSorted(), context);
       return { unreachable: judged.unreachable };
     },
     withdraw: (context) => {

@@ -13,6 +13,9 @@ import type { WalRequest } from './folder.ts';
 
 export type WalEndpoint = Readonly<{ host: string; port: number; secret: Buffer }>;
 
+/** The other node has answered that it cannot read the WAL. */
+export class WalRefusal extends OperationalError {}
+
 /** TLS 1.3 would also let a server prove itself by any public certificate. This cipher knows only the shared key. */
 const protocol = { minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2', ciphers: 'ECDHE-PSK-CHACHA20-POLY1305' } as const;
 
@@ -66,7 +69,7 @@ async function ask(path: string, { host, port, secret }: WalEndpoint, signal: Ab
       .on('error', reject),
   );
   if (response.statusCode === 200) return response;
-  throw new OperationalError(cleanLine((await response.toArray()).join('')));
+  throw new WalRefusal(cleanLine((await response.toArray()).join('')));
 }
 
 /** Throws unless the other node answers with the same key. */

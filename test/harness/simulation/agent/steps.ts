@@ -39,7 +39,7 @@ export function carryOut(step: Step, carried: Carried): void {
     case 'promote server':
       return promoteServer(carried);
     case 'fetch unsent WAL':
-      return fetchUnsentWal(world, node, { step, done: () => done(undefined) });
+      return fetchUnsentWal(world, node, { step, done });
     case 'continue promotion':
       return awaitPromotion(carried);
     case 'restore include lines':
