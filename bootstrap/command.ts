@@ -31,6 +31,7 @@ export type BootstrapOptions = {
   readonly replace?: string | undefined;
   readonly remove?: readonly string[];
   readonly changeNodes?: BootstrapRequest['changeNodes'];
+  readonly testFencing?: BootstrapRequest['testFencing'];
 };
 
 /**
@@ -67,6 +68,7 @@ export async function bootstrapCommand(
     replace,
     remove,
     changeNodes,
+    testFencing,
   }: BootstrapOptions,
   terminal: BootstrapProcess,
   build: (request: BootstrapRequest) => Promise<ExitCode> = bootstrapRegion,
@@ -98,6 +100,7 @@ export async function bootstrapCommand(
     replaced: replace,
     removed: remove,
     changeNodes,
+    testFencing,
     acceptedCodes: accept,
     executable: path === undefined ? undefined : fingerprintFile(path),
     arch: terminal.arch,

@@ -50,6 +50,8 @@ export type BootstrapRequest = {
    */
   readonly changeNodes?:
     ((run: BootstrapRunContext, surveyed: readonly Message[]) => Promise<NodeChangeOutcome>) | undefined;
+  /** Runs the drill `fence`, and returns the exit code of `cfha verify`. Only `cfha bootstrap` ends with it. */
+  readonly testFencing?: ((file: RegionFile) => Promise<number>) | undefined;
   /** Codes of the preflight warnings that the administrator accepts. */
   readonly acceptedCodes: readonly string[];
   /**

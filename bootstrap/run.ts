@@ -34,8 +34,11 @@ import { selectServerVersion } from '../region/inventory/node-layout.ts';
 import { listCheckNotes, probeAndCheckPorts, probeChanges, probeRunningCluster } from './preflight/probes.ts';
 import { listGoals } from './plan/plan.ts';
 import { isRegionBuilt, listRegionFindings, type PreflightInput } from './preflight/preflight.ts';
+import { recordComparisons } from './fencing/comparison.ts';
+import { endWithFenceTest, isFenceTestDue, listFenceTestFindings } from './fencing/fence-test.ts';
+import { findPrimary } from './plan/goals/region.ts';
 import { settleMissingKeys, type SettledFile } from './missing-keys.ts';
-import { parseRegionFile } from '../region/file/region-file.ts';
+import { parseRegionFile, type RegionFile } from '../region/file/region-file.ts';
 import type { RegionSpec } from '../region/file/schema.ts';
 import { acceptableCodes, type Message } from '../region/messages.ts';
 import { createSideEffects } from './apply/side-effects.ts';
@@ -43,7 +46,7 @@ import { listSecrets } from './secrets.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { checkInstalledExecutables } from './look/installed-executable.ts';
 import { classifyFindings, reportFailedPreflight } from './preflight/classified-findings.ts';
-import { listUnloggedNotes } from './preflight/unlogged.ts';
+import { listUnloggedLosses } from './preflight/unlogged.ts';
 import { findRemovalProblems } from './nodes/removal-option.ts';
 
 /**
@@ -106,9 +109,10 @@ export function findOptionProblems(
 
 async function surveyAndBootstrap(
   request: BootstrapRequest,
-  { file: { spec, passwords, certificates, locateKey }, silent }: SettledFile,
+  { file, silent }: SettledFile,
   hosts: Connections,
 ): Promise<ExitCode> {
+  const { spec, passwords, certificates, locateKey } = file;
   const accepted = [...request.acceptedCodes, ...spec.accept];
   const survey = await surveyAndInstall({
     request,
@@ -162,17 +166,34 @@ async function surveyAndBootstrap(
   try {
     const run = { request, installedPackages, locateKey, certificates, context, hosts, sideEffects, log };
     if (request.upgrade !== undefined) return await request.upgrade(run, findings);
-    return await changeRegion(run, findings);
+    return await changeRegion(run, file, findings);
   } finally {
     await log.close();
   }
 }
 
-async function changeRegion(given: BootstrapRunContext, surveyed: readonly Message[]): Promise<ExitCode> {
+async function changeRegion(
+  given: BootstrapRunContext,
+  file: RegionFile,
+  surveyed: readonly Message[],
+): Promise<ExitCode> {
   const outcome = await given.request.changeNodes?.(given, surveyed);
   if (typeof outcome === 'number') return outcome;
   const run = await findMoveStage({ ...given, changedNodes: outcome === 'changed' });
-  return runPreflightAndGoals(run, adaptStepsToMove(run, buildRegionRunSteps(run)), surveyed);
+  // The fence test takes the lock of the nodes itself, so it follows when this run has released it.
+  let ending: (() => Promise<ExitCode>) | undefined;
+  const finish: RunSteps<Facts>['reportOutcome'] = async (reached, first) => {
+    const isBuild = !isRegionBuilt(run.context, first);
+    if (reached.ended !== 'done' || run.context.adoption === 'release') return reportOutcome(run, reached, isBuild);
+    await recordComparisons(run);
+    const primary = findPrimary(run.context, reached.facts) ?? run.context.layout.first.name;
+    if (!(await isFenceTestDue(run, first, primary))) return reportOutcome(run, reached, isBuild);
+    ending = () => endWithFenceTest(run, file, reached);
+    return 0;
+  };
+  const steps = { ...buildRegionRunSteps(run), reportOutcome: finish };
+  const code = await runPreflightAndGoals(run, adaptStepsToMove(run, steps), surveyed);
+  return ending === undefined ? code : ending();
 }
 
 /**
@@ -193,7 +214,7 @@ export function listSurveyFindings(
   ];
 }
 
-function buildRegionRunSteps(run: BootstrapRunContext): RunSteps<Facts> {
+function buildRegionRunSteps(run: BootstrapRunContext): Omit<RunSteps<Facts>, 'reportOutcome'> {
   const { context, hosts, sideEffects } = run;
   const probe = (facts: Facts) =>
     (isRegionBuilt(context, facts) ? probeRunningCluster : probeAndCheckPorts)(context, hosts, facts);
@@ -202,14 +223,14 @@ function buildRegionRunSteps(run: BootstrapRunContext): RunSteps<Facts> {
     hostNames: context.spec.nodes.map(({ name }) => name),
     collectFindings: async (facts) => [
       ...(await collectFindings(run, facts, probe)),
-      ...(await listUnloggedNotes(context, hosts, facts)),
+      ...(await listUnloggedLosses(context, hosts, facts)),
       ...(await listCheckNotes(run, facts)),
+      ...listFenceTestFindings(run, facts),
     ],
     // A slot may have fallen further behind while the administrator read the plan.
     findObstacle: (facts) =>
       findUnapprovedRestart(run, facts) ?? listSettingTooLowFindings(context, facts, run.locateKey)[0],
     listGoals,
-    reportOutcome: (outcome, first) => reportOutcome(run, outcome, !isRegionBuilt(context, first)),
   };
 }
 

@@ -29,7 +29,7 @@ import {
   readChoices,
 } from './answers/interview.ts';
 import { readRunningCluster } from '../region/cluster-reader.ts';
-import { addChoices, choices, type Choices } from './answers/choices.ts';
+import { addChoices, isNone, choices, type Choices } from './answers/choices.ts';
 import { addApplications, fitAnswers } from './source/applications.ts';
 import { findSourceFlagProblems, readSourceAnswers, type SourceAnswers } from './source/interview.ts';
 import type { SourceFlags } from './source/questions.ts';
@@ -117,7 +117,8 @@ function buildFile({ answers, chosen }: Given, options: InitOptions) {
 }
 
 async function addSourceAndWrite(given: Given, options: InitOptions, terminal: InitTerminal): Promise<number> {
-  const source = await readSourceAnswers(options.source ?? {}, dirname(options.output ?? '.'), terminal);
+  const sslmode = options.source?.sslmode ?? getSourceSslMode(given);
+  const source = await readSourceAnswers({ ...options.source, sslmode }, dirname(options.output ?? '.'), terminal);
   if ('problems' in source) return refuse(source.problems, terminal);
   const { survey } = source;
   const answers = survey === undefined ? given.answers : fitAnswers(given.answers, survey);
@@ -128,6 +129,9 @@ async function addSourceAndWrite(given: Given, options: InitOptions, terminal: I
   if (problems.length > 0) return refuse(problems, terminal);
   return writeNewRegion({ ...source, file, notes: [...source.notes, ...notes] }, options, terminal);
 }
+
+/** Who has declined TLS for the region does not need it of the old server either. */
+const getSourceSslMode = ({ chosen }: Given): 'prefer' | undefined => (isNone(chosen.tls) ? 'prefer' : undefined);
 
 /** Writes the region file and, unless that goes to standard output, the password files beside it. */
 function writeNewRegion(

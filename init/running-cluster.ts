@@ -213,6 +213,7 @@ function deriveReplicationKeys({ database, replicationVip }: RegionResources, ru
   const standbys = Number(attributes['synchronous_standbys']);
   return {
     mode,
+    ...(mode === 'async' && attributes['maximum_lag_on_failover'] === undefined ? { max_lag: 'none' } : {}),
     ...(mode === 'sync' && standbys > 0 ? { synchronous_standbys: standbys } : {}),
     user: getReplicationUser(database),
     password: { file: replicationPasswordFile },

@@ -151,7 +151,7 @@ export const attributes = {
     name: (r) => `${r}-wal-sources`,
     lifetime: 'reboot',
     means:
-      'nodes whose unsent WAL this node can fetch before its promotion, separated by spaces. The watcher writes it',
+      'nodes whose unsent WAL this node can fetch before its promotion, and this node itself, separated by spaces. The watcher writes it',
   },
   replacement: {
     name: (r) => `${r}-replacement`,

@@ -77,6 +77,18 @@ export const preflightErrors = {
     'the file does not say where backups go',
     'Add the key backup (docs/operate/backup.md). To run without backups by cfha, add the line "backup: none".',
   ],
+  FENCING_CLEAR_TEXT: (r: Record<'device' | 'by' | 'option' | 'safe' | 'plain', string>): MessageText => [
+    `the fence device ${r.device} would get its login in clear text, by ${r.by}`,
+    `Add "${r.option}: ${r.safe}" to its options. If the device cannot encrypt, write "${r.option}: ${r.plain}".`,
+  ],
+  FENCING_STRANGER: (r: HostDetails & { device: string; machine: string }): MessageText => [
+    `the fence device ${r.device} would switch "${r.machine}", which has another UUID than this host`,
+    'Correct the machine of this node in the hosts of that device.',
+  ],
+  FENCE_TEST_ON_NODE: (_: HostDetails): MessageText => [
+    'cfha runs on this node, which the fence test at the end would reboot',
+    'Run the command on a host that is no node, or add --skip-fence-test.',
+  ],
   PLAN_CHANGED: (_: object): MessageText => [
     'the region has changed since the plan was shown',
     'Run the same command again, and read the new plan.',
@@ -449,6 +461,10 @@ export const preflightErrors = {
 
 /** Messages that end the preflight unless an administrator accepts their code. */
 export const preflightWarnings = {
+  UNLOGGED_EMPTIED: (r: { loss: string }): MessageText => [
+    `when the primary moves, or Pacemaker restarts it, ${r.loss}`,
+    'A restart in place, for a setting of PostgreSQL without --switchover, keeps the rows. To give them up, add --accept-loss.',
+  ],
   FORMER_ADDRESS_USED: (r: HostDetails & { address: string }): MessageText => [
     `this node still connects from its former address ${r.address}, whose access bootstrap would withdraw`,
     'Remove that address from the node as docs/operate/nodes.md describes, and run the same command again.',
@@ -627,10 +643,6 @@ export const preflightNotes = {
     `${r.former} in the region file has been renamed to ${r.present}`,
     'Rename the key. The former name is still read.',
   ],
-  UNLOGGED_EMPTIED: (r: { loss: string }): MessageText => [
-    `when the primary moves, or Pacemaker restarts it, ${r.loss}`,
-    'A restart in place, for a setting of PostgreSQL without --switchover, keeps the rows.',
-  ],
   ADOPT_CONSTRAINT: (r: { id: string }): MessageText => [
     `the constraint ${r.id} is left over from a move or a ban: it can prevent a failover, or move the primary back after one`,
     `The adoption keeps the constraint. Delete it on a node: pcs constraint delete ${r.id}.`,
@@ -660,6 +672,10 @@ export const preflightNotes = {
   ): MessageText => [
     `the last ${r.operation} of PostgreSQL took ${String(r.took)} s, and its timeout is ${String(r.seconds)} s`,
     `Set agent.timeouts.${r.operation}: ${String(r.advised)} in the region file.`,
+  ],
+  FENCE_TEST_FOLLOWS: (_: object): MessageText => [
+    'the build ends with the fence test, which reboots each node',
+    'To leave it out, add --skip-fence-test.',
   ],
   WATCHDOG_NONE: (_: HostDetails): MessageText => [
     'this host has no watchdog',
@@ -817,6 +833,10 @@ export const preflightNotes = {
 
 /** Messages about a run that fails after the preflight, when some nodes may have been changed. */
 export const runFailures = {
+  FENCE_TEST_FAILED: (_: object): MessageText => [
+    'the region is built, but the fence test has not passed',
+    'Start no client. Repair what the test reports above, then run the same command again. The host that runs cfha must be in postgres.clients.',
+  ],
   HOST_LOST: (r: HostDetails & { because: string }): MessageText => [
     `this host does not answer any more: ${r.because}`,
     'Run the same command again when the host is back.',

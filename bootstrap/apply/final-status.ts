@@ -33,7 +33,7 @@ export async function readStatusObjection(
       parseJson((await hosts.run(node, { argv, timeoutMs: 30_000 })).stdout),
     );
     if (status === undefined) return `cfha status gives no report on ${node}`;
-    if (status.code === 0) return undefined;
+    if (status.code !== 4 && status.problems.length + status.warnings.length === 0) return undefined;
     if (!mayBeOutdated(status) || monotonicMs() >= deadline) return describeObjection(status);
     await sleep(1000);
   }
@@ -41,7 +41,7 @@ export async function readStatusObjection(
 
 function mayBeOutdated({ problems, warnings }: Status): boolean {
   return (
-    problems.length > 0 ||
+    problems.some(({ code }) => code !== 'FENCING_UNPROVED') ||
     warnings.some(({ code }) => ['RESTART_PENDING', 'PRIMARY_UNFIT', 'NODE_REPORTS'].includes(code))
   );
 }

@@ -10,7 +10,8 @@ import type { Facts } from '../look/facts.ts';
 export function getLogin({ spec, passwords }: RegionContext): Login {
   const clone = spec.postgres.source?.clone;
   if (clone === undefined) throw new Error('the region file has no postgres.source.clone');
-  return { address: clone.address, port: clone.port, user: clone.user, password: passwords.source };
+  const { address, port, user, sslmode } = clone;
+  return { address, port, user, ...(sslmode !== undefined && { sslmode }), password: passwords.source };
 }
 
 /** Returns the context in which the commands for the first node's copy run on this node. */

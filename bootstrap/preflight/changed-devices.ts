@@ -6,7 +6,8 @@ import type { RegionContext } from '../context.ts';
 import { listFenceDevices, listFenceSecretPaths, type FenceDevice } from '../../region/inventory/fence-devices.ts';
 import { findClusterFacts, type Facts } from '../look/facts.ts';
 import { buildFenceProbe, fenceProbeCall } from '../look/fencing/device-probe.ts';
-import type { Message } from '../../region/messages.ts';
+import { findStrangers } from '../fencing/comparison.ts';
+import { isNote, type Message } from '../../region/messages.ts';
 import { buildDesiredConfiguration } from '../plan/cib/desired-configuration.ts';
 import { listDeviceAnswerFindings } from './findings/fencing/devices.ts';
 import type { PreflightInput } from './preflight.ts';
@@ -24,7 +25,7 @@ function hasNewSecret(device: FenceDevice, { secretFiles }: RegionContext, facts
     .some(({ path, sha256 }) => Object.values(facts.hosts).some(({ files }) => getOwn(files, path)?.sha256 !== sha256));
 }
 
-/** Asks each changed device from the nodes that have no `probes` yet, and returns the findings. */
+/** Asks each new or changed device from the nodes that have no `probes` yet, and compares its machines. */
 export async function probeChangedDevices(
   context: RegionContext,
   hosts: Hosts,
@@ -42,5 +43,8 @@ export async function probeChangedDevices(
       await callNode(hosts, { on: host, seconds: Infinity }, fenceProbeCall, request),
     );
   const unprobed = Object.keys(facts.hosts).filter((host) => !Object.hasOwn(probes, host));
-  return (await Promise.all(unprobed.map(probe))).flat();
+  const findings = (await Promise.all(unprobed.map(probe))).flat();
+  const hasFailed = Object.values(probes).some((one) => one?.fencing.some(({ code }) => code !== 0));
+  if (hasFailed || findings.some((one) => !isNote(one))) return findings;
+  return [...findings, ...(await findStrangers(context, hosts, { nodes: Object.keys(facts.hosts), devices: changed }))];
 }

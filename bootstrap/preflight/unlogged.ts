@@ -16,7 +16,7 @@ function mayReplacePrimary(context: RegionContext, facts: Facts): boolean {
   return context.switchover === true || restarts?.includes(postgresRestartText) === true;
 }
 
-export async function listUnloggedNotes(context: RegionContext, hosts: Hosts, facts: Facts): Promise<Message[]> {
+export async function listUnloggedLosses(context: RegionContext, hosts: Hosts, facts: Facts): Promise<Message[]> {
   const [primary] = Object.entries(facts.hosts).find(([, { server }]) => server.state === 'primary') ?? [];
   if (primary === undefined || !mayReplacePrimary(context, facts)) return [];
   const { data, bindir } = context.layout;

@@ -74,7 +74,7 @@ export const usualChoices = Object.fromEntries(
 
 export const usesS3 = ({ backups }: Choices): boolean => backups.startsWith('s3://');
 
-const isNone = (answer: string): boolean => /^no(ne)?$/i.test(answer);
+export const isNone = (answer: string): boolean => /^no(ne)?$/i.test(answer);
 const unlessNone = (answer: string, keys: object): object => (isNone(answer) ? {} : keys);
 
 export function addChoices(file: ReturnType<typeof buildRegionFile>, chosen: Choices) {

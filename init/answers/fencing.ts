@@ -1,4 +1,5 @@
 // Builds the key `fencing` of a new region file, in the form that the shape of its fence agent needs.
+import { findClearTextLogin } from '../../lib/pacemaker/fencing/clear-text.ts';
 import { findShape } from '../../lib/pacemaker/fencing/power/shape.ts';
 
 /**
@@ -33,9 +34,16 @@ const needsPassword = ({ agent, options }: FenceAnswers): boolean =>
   !/^fence_(aws|gce)$/.test(agent) &&
   !['identity_file', 'msi', 'community'].some((name) => Object.hasOwn(options, name));
 
+/** SNMP 3 needs a user and keys that only the administrator knows, so bootstrap asks for that choice. */
+function addEncryption({ agent, options }: FenceAnswers): FenceAnswers['options'] {
+  const login = findClearTextLogin({ agent, attributes: options });
+  return login === undefined || login.option === 'snmp_version' ? options : { ...options, [login.option]: login.safe };
+}
+
 export function buildFencing(answers: FenceAnswers): object {
-  const { agent, options } = answers;
+  const { agent } = answers;
   if (agent === watchdogAnswer) return { watchdog: {} };
+  const options = addEncryption(answers);
   const shape = findShape(answers);
   const { ip: _ip, ipaddr: _ipaddr, ...others } = options;
   const login = needsPassword(answers) ? { password: { file: 'fencing.password' } } : {};

@@ -13,6 +13,7 @@ import {
   type SourceFlags,
 } from './questions.ts';
 import { surveySource, type SourceServer, type SourceSurvey } from './survey.ts';
+import { isWithoutTls } from '../../lib/postgres/client/failure.ts';
 
 /** `keys`: those below `postgres`. `typedPassword`: one that the server has accepted, and that no file has yet. */
 export type SourceAnswers = Readonly<{
@@ -22,7 +23,14 @@ export type SourceAnswers = Readonly<{
   typedPassword?: string | undefined;
 }>;
 
-export function findSourceFlagProblems({ server = 'none', passwordFile, version }: SourceFlags): readonly string[] {
+export function findSourceFlagProblems({
+  server = 'none',
+  passwordFile,
+  version,
+  sslmode = 'require',
+}: SourceFlags): readonly string[] {
+  if (!['disable', 'prefer', 'require'].includes(sslmode))
+    return ['--source-sslmode must be disable, prefer or require'];
   const problems = [...findServerProblems(server), ...(version === undefined ? [] : findVersionProblems(version))];
   const isAlone = passwordFile !== undefined && parseServer(server) === undefined;
   return problems.length === 0 && isAlone ? ['--source-password-file needs --source'] : problems;
@@ -45,7 +53,11 @@ export async function readSourceAnswers(
   const problems = findServerProblems(answer);
   if (problems.length > 0) return { problems };
   if (server === undefined) return { keys: buildVersionKey(flags.version), notes: [] };
-  return describeMove(server, { ...flags, folder }, terminal);
+  return describeMove(
+    { ...server, ...(flags.sslmode !== undefined && { sslmode: flags.sslmode }) },
+    { ...flags, folder },
+    terminal,
+  );
 }
 
 const buildVersionKey = (version: string | undefined): object =>
@@ -59,6 +71,12 @@ async function describeMove(
   const password = readPassword({ file, folder }, terminal);
   if ('problems' in password) return password;
   const survey = await surveyOrExplain(server, password.stored ?? password.typed, terminal);
+  if (survey === 'no TLS')
+    return {
+      problems: [
+        'the existing server has no TLS. Turn ssl on there, or add --source-sslmode disable to move its rows in clear text',
+      ],
+    };
   const version = flags.version ?? (await askVersion(survey, terminal));
   const problems = findVersionConflicts(version, survey);
   if (problems.length > 0) return { problems };
@@ -84,6 +102,7 @@ function readPassword(
 async function surveyOrExplain(server: SourceServer, password: string | undefined, { err }: InitTerminal) {
   const found = await surveySource(server, password);
   if (!('problem' in found)) return found;
+  if (isWithoutTls(found.problem)) return 'no TLS';
   const place = `${formatUrlHost(server.address)}:${server.port}`;
   err(`cfha: this host cannot read the server at ${place} (${found.problem}), so the file lacks its applications\n`);
   err(

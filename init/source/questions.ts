@@ -20,6 +20,12 @@ export const sourceQuestions = {
     example: 'old.password',
     usual: 'source.password',
   },
+  sslmode: {
+    flag: 'source-sslmode',
+    explains: '',
+    asks: 'TLS to that server: require, or disable if it has none',
+    example: 'disable',
+  },
   version: {
     flag: 'postgres-version',
     explains: 'With the old server’s version, the applications keep working during the move. A later one needs a dump.',

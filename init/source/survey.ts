@@ -3,9 +3,9 @@ import * as z from 'zod';
 import { loginRowsSql } from '../../bootstrap/look/source/logins-sql.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
 import { isAddress, isLoopback } from '../../lib/host/network/address.ts';
-import { query } from '../../lib/postgres/client/session.ts';
+import { translateSslMode, query } from '../../lib/postgres/client/session.ts';
 
-export type SourceServer = Readonly<{ address: string; port: number; user: string }>;
+export type SourceServer = Readonly<{ address: string; port: number; user: string; sslmode?: string }>;
 
 /** The server's own search_path could lead to functions of its other users. */
 const statements = [
@@ -33,12 +33,18 @@ const answersSchema = z
 export type SourceSurvey = Readonly<z.infer<typeof answersSchema>>;
 
 export async function surveySource(
-  { address: host, port, user }: SourceServer,
+  { address: host, port, user, sslmode = 'require' }: SourceServer,
   password: string | undefined,
 ): Promise<SourceSurvey | { problem: string }> {
   // A server of version 9 knows neither SCRAM nor cfha's usual settings.
   const forOldServers = { passwords: 'md5', settings: 'of the server' } as const;
-  const session = { application: 'cfha', as: getOwnIdentity(), prefersTls: true, connectMs: 5000, timeoutMs: 30_000 };
+  const session = {
+    application: 'cfha',
+    as: getOwnIdentity(),
+    ...translateSslMode(sslmode),
+    connectMs: 5000,
+    timeoutMs: 30_000,
+  };
   const target = { host, port, user, password, database: 'postgres', ...forOldServers, ...session };
   const results = await query(target, ({ length }) => statements[length]);
   const last = results.at(-1);

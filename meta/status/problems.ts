@@ -224,10 +224,17 @@ export const statusProblems = {
     diagnosis: 'fencing',
   },
   FENCE_DRILL_FAILED: {
-    text: 'in the last drill `fence`, a fence device with its present options has not switched the right node off and on',
+    text: 'in the last drill `fence`, a fence device with its present options has not switched the right node off and on; or it names another machine',
     remedy:
       'Correct the address of the board, the name of the machine, the outlets or the rights of the account. Then run `cfha verify REGION.yaml --only fence`.',
     alert: { seconds: 15, drill: 'swap two machines in pcmk_host_map, then run the drill fence' },
+    diagnosis: 'fencing',
+  },
+  FENCING_UNPROVED: {
+    text: 'the machines of a fence device were neither compared with the nodes nor tried, so it may switch the wrong ones',
+    remedy:
+      'Run `cfha apply REGION.yaml`, which compares the machines if the device tells their UUIDs. Otherwise run `cfha verify REGION.yaml --only fence`, which reboots each node.',
+    alert: { seconds: 15, drill: 'change the name of a machine in pcmk_host_map' },
     diagnosis: 'fencing',
   },
   FENCING_FAILED: {

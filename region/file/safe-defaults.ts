@@ -1,9 +1,11 @@
-// The keys whose default is safer than what a running region may have. A new region gets that default. A running region
-// keeps its own value, because a missing key must not change it. Pure.
+// The keys of a region file whose default is safer than what a running region may have. Pure.
+import { addSafeDefaults, setValue, type CompletedFile, type SafeDefault } from '../../lib/config-file/missing-keys.ts';
 import { findValueAt } from '../../lib/config-file/yaml-file.ts';
 import type { Values } from '../../lib/pacemaker/cib/element.ts';
 import { listNodeCertificates } from './consistency/tls.ts';
 import { toMapping } from './consistency/untyped-values.ts';
+import { lagLimits } from '../../lib/postgres/lag-limits.ts';
+import { megabyte } from '../../lib/units/size.ts';
 
 /** What a running region has today. */
 export type RunningRegion = Readonly<{
@@ -12,20 +14,11 @@ export type RunningRegion = Readonly<{
   takesBackups: boolean;
 }>;
 
-/** A key with its value, as a file would have it. */
-export type KeyValue = Readonly<{ path: readonly string[]; value: unknown }>;
-
-/** `file` has the values of the earlier rows already. A function returns undefined if the key does not apply. */
-type SafeDefault = Readonly<{
-  path: readonly string[];
-  forNewRegion: (file: unknown) => unknown;
-  today: (running: RunningRegion, file: unknown) => unknown;
-  /** What the missing key means in a file that release 1.3.0 has recorded on the nodes. */
-  inRecord?: unknown;
-}>;
+/** `inRecord`: what the missing key means in a file that release 1.3.0 has recorded on the nodes. */
+type RecordDefault = Readonly<{ inRecord?: (file: unknown) => unknown }>;
 
 const modePath = ['postgres', 'replication', 'mode'] as const;
-const issuedCertificates = { issue: 'internal' };
+export const issuedCertificates = { issue: 'internal' };
 
 const hasOwnCertificates = (file: unknown): boolean =>
   listNodeCertificates(toMapping(file)).some((one) => one !== undefined);
@@ -34,68 +27,82 @@ const hasOwnCertificates = (file: unknown): boolean =>
 export const trustsCfhaCa = (parameters: Values): boolean =>
   parameters['primary_conninfo_opt']?.includes('/.cfha/ca.pem') === true;
 
-const safeDefaults: readonly SafeDefault[] = [
+const defaultLagLimit = `${lagLimits.asynchronousLoss / megabyte}MB`;
+
+const needsLagLimit = (file: unknown): boolean =>
+  findValueAt(file, modePath) === 'async' &&
+  findValueAt(file, ['agent', 'parameters', 'maximum_lag_on_failover']) === undefined;
+
+/** A region that leaves mode sync has lost nothing so far, so it gets the limit of a new one. */
+function readLagLimit(parameters: Values): string {
+  const bytes = Number(parameters['maximum_lag_on_failover'] ?? 0);
+  if (bytes > 0) return `${Math.ceil(bytes / megabyte)}MB`;
+  return parameters['rep_mode'] === 'sync' ? defaultLagLimit : 'none';
+}
+
+const canSynchroniseSlots = (file: unknown): boolean =>
+  Number(findValueAt(file, ['postgres', 'version'])) >= 17 &&
+  findValueAt(file, ['postgres', 'settings', 'wal_level']) === 'logical';
+
+/** These rows follow that of `tls`. */
+export const sourceDefaults: readonly (SafeDefault<unknown> & RecordDefault)[] = ['clone', 'dump'].map((way) => {
+  const path = ['postgres', 'source', way];
+  const forNew = (file: unknown): unknown =>
+    findValueAt(file, path) === undefined || findValueAt(file, ['tls']) === 'none' ? undefined : 'require';
+  const inRecord = (file: unknown): unknown => (findValueAt(file, ['tls']) === undefined ? undefined : forNew(file));
+  return { path: [...path, 'sslmode'], forNew, today: (_, file) => forNew(file), inRecord };
+});
+
+const safeDefaults: readonly (SafeDefault<RunningRegion> & RecordDefault)[] = [
   {
     path: modePath,
-    forNewRegion: () => 'sync',
+    forNew: () => 'sync',
     today: ({ parameters }) => (parameters['rep_mode'] === 'sync' ? 'sync' : 'async'),
-    inRecord: 'async',
+    inRecord: () => 'async',
+  },
+  {
+    path: ['postgres', 'replication', 'max_lag'],
+    forNew: (file) => (needsLagLimit(file) ? defaultLagLimit : undefined),
+    today: ({ parameters }, file) => (needsLagLimit(file) ? readLagLimit(parameters) : undefined),
+    inRecord: (file) => (needsLagLimit(file) ? 'none' : undefined),
+  },
+  {
+    path: ['postgres', 'replication', 'logical_slots'],
+    forNew: (file) => (canSynchroniseSlots(file) ? 'synchronised' : undefined),
+    today: ({ parameters }, file) => {
+      if (!canSynchroniseSlots(file)) return undefined;
+      return parameters['logical_slots'] === 'synchronised' ? 'synchronised' : 'local';
+    },
+    inRecord: (file) => (canSynchroniseSlots(file) ? 'local' : undefined),
   },
   {
     path: ['tls'],
-    forNewRegion: (file) => (hasOwnCertificates(file) ? undefined : issuedCertificates),
+    forNew: (file) => (hasOwnCertificates(file) ? undefined : issuedCertificates),
     today: ({ parameters }, file) => {
       if (hasOwnCertificates(file)) return undefined;
       return trustsCfhaCa(parameters) ? issuedCertificates : 'none';
     },
   },
+  ...sourceDefaults,
   {
     // cfha cannot know a place for backups, so the key has no default.
     path: ['backup'],
-    forNewRegion: () => undefined,
+    forNew: () => undefined,
     today: ({ takesBackups }) => (takesBackups ? undefined : 'none'),
   },
 ];
 
-export type CompletedFile = Readonly<{
-  content: unknown;
-  /** The added values that differ from those of a new region. */
-  kept: readonly KeyValue[];
-}>;
-
 /** Adds the missing keys to the content of a region file. `running` is undefined for a new region. */
 export function addMissingKeys(file: unknown, running: RunningRegion | undefined): CompletedFile {
-  let content = file;
-  const kept: KeyValue[] = [];
-  for (const { path, forNewRegion, today } of safeDefaults) {
-    if (findValueAt(content, path) !== undefined) continue;
-    const usual = forNewRegion(content);
-    const value = running === undefined ? usual : today(running, content);
-    if (value === undefined) continue;
-    if (JSON.stringify(value) !== JSON.stringify(usual)) kept.push({ path, value });
-    content = setValue(content, { path, value });
-  }
-  return { content, kept };
+  return addSafeDefaults(safeDefaults, file, running);
 }
 
 /** Returns a recorded file with the values that its missing keys stood for. Later releases record every such key. */
 export function completeRecordedFile(file: unknown): unknown {
   let content = file;
   for (const { path, inRecord } of safeDefaults) {
-    if (inRecord !== undefined && findValueAt(content, path) === undefined)
-      content = setValue(content, { path, value: inRecord });
+    const value = inRecord?.(content);
+    if (value !== undefined && findValueAt(content, path) === undefined) content = setValue(content, { path, value });
   }
   return content;
-}
-
-/** Returns a copy with the value, and with the mappings that lead to it. */
-function setValue(file: unknown, { path: [name, ...rest], value }: KeyValue): unknown {
-  if (name === undefined) return value;
-  return { ...toMapping(file), [name]: setValue(findValueAt(file, [name]), { path: rest, value }) };
-}
-
-/** Returns the line to add and its place, such as `"mode: async" under postgres.replication`. */
-export function formatKeyLine({ path, value }: KeyValue): string {
-  const line = `"${String(path.at(-1))}: ${typeof value === 'string' ? value : JSON.stringify(value)}"`;
-  return path.length === 1 ? `${line} at the top level` : `${line} under ${path.slice(0, -1).join('.')}`;
 }

@@ -231,6 +231,11 @@ export const regionFileSchema = mapping({
         'longest time in which all standbys must stream again after a drill, in seconds; a large rewind needs more than the default',
         '180 to 300, depending on the drill',
       ),
+      fence_test: key(
+        oneOf(['run', 'skip']).default('run'),
+        'whether the bootstrap of a new region ends with the drill `fence`, which reboots each node',
+        'run',
+      ),
       no_loss: key(
         oneOf(['always', 'as the mode']).default('as the mode'),
         '`always`: a drill fails if an acknowledged write is lost, also in asynchronous mode; `as the mode`: only in synchronous mode',

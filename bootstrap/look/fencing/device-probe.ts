@@ -92,7 +92,10 @@ function listTargets(device: Device, { machines, nodes }: FenceDevice): DevicePr
 }
 
 /** Options that cibsecret hides never leave the node, so each line of output that repeats one is dropped. */
-async function callAgent(call: AgentCall, exec: Exec): Promise<{ code: number; stdout: string; stderr: string }> {
+export async function callAgent(
+  call: AgentCall,
+  exec: Exec,
+): Promise<{ code: number; stdout: string; stderr: string }> {
   const hidden = new Map<string, string>();
   for (const { name, path } of listHiddenOptions(call.device)) {
     const value = readFirstLine(path, limits.fenceSecret.max);

@@ -43,6 +43,6 @@ export const storageTimeoutKey = forService(
 
 export const walFetchTimeoutKey = key(
   duration('seconds', [1, 3600]).optional(),
-  'seconds for which a promotion may [fetch the unsent WAL](concepts/failover.md#after-a-crash-the-unsent-wal-is-handed-over) of a crashed primary, while clients wait; at most half of `agent.timeouts.promote` takes effect',
+  'seconds after which a promotion gives up [fetching the unsent WAL](concepts/failover.md#after-a-crash-the-unsent-wal-is-handed-over) of a crashed primary; in mode `async` only seconds in which nothing arrives count',
   String(defaultFetchSeconds),
 );

@@ -1,6 +1,7 @@
 // Declares the region-file key `postgres`: version, directories, replication, databases, access, archive, log and
 // settings.
-import { duration } from '../../../lib/config-file/unit-values.ts';
+import * as z from 'zod';
+import { duration, megabytes } from '../../../lib/config-file/unit-values.ts';
 import { supportedVersions } from '../../../lib/postgres/versions.ts';
 import { accessSchema } from './access.ts';
 import { agentParametersSchema } from './agent.ts';
@@ -31,6 +32,11 @@ const replicationSchema = mapping({
     'replication mode; with `sync` commits wait for a standby; with `async` the loss of a node loses the last commits',
     'sync',
   ),
+  max_lag: key(
+    z.union([oneOf(['none']), megabytes([1, 1_048_576])], { error: 'a size, such as 16MB, or none' }).optional(),
+    'with `async`: a standby that lacks more WAL is promoted only by `cfha failover --accept-loss`; `none` lifts the limit',
+    '16MB',
+  ),
   synchronous_standbys: key(
     integer(1, 4).optional(),
     'with `sync`: how many standbys, no matter which, must confirm a commit before it is acknowledged',
@@ -39,7 +45,7 @@ const replicationSchema = mapping({
   logical_slots: key(
     oneOf(['local', 'synchronised']).default('local'),
     'with `synchronised` (`version` 17 or later) standbys synchronise the logical slots created with the option `failover`, which then survive a failover',
-    'logical slots exist on the primary only',
+    'synchronised if `version` is 17 or later and `settings` has `wal_level: logical`; else local',
   ),
   user: key(replicationRoleName, 'role that standbys connect with; postgres is meant for an adopted cluster'),
   password: key(passwordSourceSchema, 'password of the role'),
@@ -60,6 +66,11 @@ const applicationDatabaseSchema = mapping({
 const serverAddressKeys = {
   address: key(address, 'address of the server'),
   port: key(integer(1, 65535).default(5432), 'port', '5432'),
+  sslmode: key(
+    oneOf(['disable', 'prefer', 'require']).optional(),
+    'use of TLS, as in libpq; a server without TLS needs `disable`, and then sends all its rows in clear text',
+    'require; prefer with `tls: none`',
+  ),
 };
 
 const sourceSchema = mapping({

@@ -1,4 +1,4 @@
-// Judges the fence devices by what the drill `fence` has recorded. Pure.
+// Judges the fence devices by what the drill `fence` and the comparison of their machines have recorded. Pure.
 import { getOwn } from '../../../lib/own-property.ts';
 import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
@@ -15,23 +15,42 @@ import type { Region } from '../region.ts';
 const drillCommand = 'cfha verify REGION.yaml --only fence';
 
 export const drillConditionName = 'no_fence_drill_failed';
+export const proofConditionName = 'fencing_proved';
 
 const formatDay = (ms: number): string => formatLocalTime(ms).slice(0, 10);
 
 /** A device that reports a false success keeps Pacemaker from the next level, so no other level makes up for it. */
 export function findFailedDrills(view: View): readonly Problem[] {
-  return listPowerProofs(view).flatMap(({ device, node, record }) => {
-    if (record?.state !== 'failed') return [];
+  return listPowerProofs(view).flatMap(({ device, node, record }): Problem | [] => {
+    if (record?.state !== 'failed' && record?.state !== 'stranger') return [];
+    const says =
+      record.state === 'failed'
+        ? `has failed the drill for ${node} at ${formatLocalTime(record.atMs)}`
+        : `would switch another machine than that of ${node}`;
     return {
       code: 'FENCE_DRILL_FAILED',
       node,
       answer: 'no',
-      says: `the fence device ${device.id} has failed the drill for ${node} at ${formatLocalTime(record.atMs)}`,
+      says: `the fence device ${device.id} ${says}`,
       todo: act(
         `repair the fence device ${device.id}, or correct its ${nameMachineOption(device)}; then: ${drillCommand}`,
       ),
     };
   });
+}
+
+/** A device that answers may still switch a stranger, and two primaries would then acknowledge commits. */
+export function findUnprovedFencing(view: View): readonly Problem[] {
+  const nodes = new Set(listPowerProofs(view).flatMap(({ node, record }) => (record === undefined ? node : [])));
+  if (nodes.size === 0) return [];
+  return [
+    {
+      code: 'FENCING_UNPROVED',
+      answer: 'unsure',
+      says: `nothing shows that the fence devices switch the right machine for ${[...nodes].join(', ')}`,
+      todo: act(`prove the fencing (reboots each node): ${drillCommand}`),
+    },
+  ];
 }
 
 /** Undefined if no device switches power. */
@@ -40,16 +59,19 @@ export function describeProofs(view: View): string | undefined {
   if (all.length === 0) return undefined;
   const name = (some: readonly PowerProof[]): string =>
     some.length === all.length ? '' : ` for ${some.map(({ device, node }) => `${node} by ${device.id}`).join(', ')}`;
-  const failed = all.filter(({ record }) => record?.state === 'failed');
+  const failed = all.filter(({ record }) => record?.state === 'failed' || record?.state === 'stranger');
   if (failed.length > 0) return `failed${name(failed)}`;
   const untried = all.filter(({ record }) => record === undefined);
   if (untried.length > 0) return `never proved${name(untried)}`;
-  return `proved on ${formatDay(Math.min(...all.flatMap(({ record }) => record?.atMs ?? [])))}`;
+  const day = formatDay(Math.min(...all.flatMap(({ record }) => record?.atMs ?? [])));
+  return all.every(({ record }) => record?.state === 'proved')
+    ? `proved on ${day}`
+    : `machines compared on ${day}, never tried`;
 }
 
-/** A missing proof is no finding, because the drill needs a maintenance window. */
+/** A missing drill is no finding for compared machines, because it needs a maintenance window. */
 export function adviseProof(view: View): string | undefined {
-  return listPowerProofs(view).some(({ record }) => record === undefined)
+  return listPowerProofs(view).some(({ record }) => record?.state === 'compared')
     ? `prove the fencing (reboots each node): ${drillCommand}`
     : undefined;
 }

@@ -841,11 +841,19 @@ export const ofReplacement = ['REPLACED_IS_MEMBER', 'REPLACED_WITHOUT_PRIMARY'] 
 /** Findings about a change of the nodes: provoked in the suite life. */
 export const ofNodeChanges = ['NODE_CHANGE_BLOCKED', 'FORMER_ADDRESS_USED'] as const;
 
+/** Findings about what a file leaves out, and about the fence test: provoked in the suite defaults. */
+export const ofDefaults = [
+  'KEY_MISSING',
+  'BACKUP_UNDECIDED',
+  'FENCING_CLEAR_TEXT',
+  'FENCING_STRANGER',
+  'FENCE_TEST_ON_NODE',
+  'FENCE_TEST_FOLLOWS',
+] as const;
+
 /** Findings that need no host: provoked in test/unit/. */
 export const ofUnitTests = [
   'FILE_OUTDATED',
-  'KEY_MISSING',
-  'BACKUP_UNDECIDED',
   'FENCING_SHARED',
   'FENCING_SLOW_ANSWER',
   'FIREWALL_DIFFERS',

@@ -16,7 +16,7 @@ import { ask, patience, pauseMs } from './waits.ts';
 export function withEmulation(stage: Stage, name: string, edit = (text: string) => text): Stage {
   const text = stage.region.text
     .replace('failover: normal', 'failover: safe, token: 15000')
-    .replace('postgres:\n', 'verify: { max_gap: 300, max_recovery: 900 }\n$&')
+    .replace('verify: { ', '$&max_gap: 300, max_recovery: 900, ')
     .replace('fence_vmware_soap', 'fence_vmware_rest')
     .replace('ssl_insecure: 1', '$&, shell_timeout: 30, pcmk_monitor_timeout: 120, pcmk_reboot_timeout: 180')
     .replace('agent:\n', '$&  intervals: { primary: 20, standby: 21 }\n')

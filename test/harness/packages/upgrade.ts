@@ -6,6 +6,7 @@ import { basename, join } from 'node:path';
 import { releaseSubject } from '../../../packaging/repository.ts';
 import { offered } from '../region/kinds/bare-servers.ts';
 import { untilPrimary } from '../region/kinds/jobs.ts';
+import { dropNewLines } from '../region/region-file.ts';
 import { begin, expectBootstrap, withRegionFile, type Stage } from '../region/stage.ts';
 import { shell } from '../region/words.ts';
 import { whileUndisturbed, whileWriting } from '../region/writing.ts';
@@ -80,7 +81,7 @@ export async function removeFromStandby(stage: Stage, standby: string, { remove 
 /** Each version is the primary once, while the standby has the other version. */
 export async function replaceWhileWriting(stage: Stage, packages: Packages, tool: PackageTool): Promise<void> {
   const release = buildEarlierReleaseOnce();
-  const earlier = withRegionFile({ ...stage, cfha: release.cfha }, 'region.yaml', stage.region.text);
+  const earlier = withRegionFile({ ...stage, cfha: release.cfha }, 'region.yaml', dropNewLines(stage.region.text));
   const installEarlier = (node: string) => installPackage(stage, node, { tool, packages: release.packages });
   const installPresent = (node: string) => installPackage(stage, node, { tool, packages });
   await begin(earlier, 'bootstrapped');

@@ -70,13 +70,14 @@ vip: { address: ${vipAddress}, prefix: ${prefixLength} }
 cluster: { failover: ${failover} }
 tls: none
 backup: none
+verify: { fence_test: skip }
 fencing:
   agent: fence_vmware_soap
   options: { ip: ${switchAddress}, username: cfha, ssl_insecure: 1 }
   password: { file: ${passwords.vcenter.file} }
   hosts: { ${machines.join(', ')} }
 postgres:
-  replication: { ${replication[mode]}, user: replicator, password: { file: ${passwords.replicator.file} } }
+  replication: { ${replication[mode]}, user: replicator, password: { file: ${passwords.replicator.file} }, max_lag: none }
   database: { name: vmdb_production, owner: cloudforms, password: { file: ${passwords.cloudforms.file} } }
   clients: [${switchAddress.replace(/\.\d+$/, '.0')}/${prefixLength}]
 agent:
@@ -92,3 +93,7 @@ export function dropReplacedLines(text: string): string {
   const withTls = hasTls ? text.replace(/^tls: none\n/m, '') : text;
   return /^backup:(?! none)/m.test(text) ? withTls.replace(/^backup: none\n/m, '') : withTls;
 }
+
+/** Returns the usual file without the lines that release 1.3.0 does not know. */
+export const dropNewLines = (text: string): string =>
+  text.replaceAll(/^(tls: none|backup: none|verify: \{ fence_test: skip \})\n|, max_lag: none/gm, '');

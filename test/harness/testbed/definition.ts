@@ -1,4 +1,5 @@
 // What a testbed consists of, by the options of `up`.
+import { createHash } from 'node:crypto';
 import { badUsage, Refusal } from './refusal.ts';
 import { nodeNames, type Layout } from './layout.ts';
 import { readJson } from './host/json-file.ts';
@@ -39,4 +40,10 @@ export function mustBeNode(layout: Layout, node: string): void {
 /** The name under which the vCenter knows a node. */
 export function vmName(definition: Definition, node: string): string {
   return `${definition.vmPrefix}-${node}-vm`;
+}
+
+/** Always the same for the same name, and shaped as VMware's are. */
+export function uuidOf(name: string): string {
+  const hex = createHash('sha256').update(name).digest('hex');
+  return `4237${hex.slice(0, 4)}-${hex.slice(4, 8)}-${hex.slice(8, 12)}-${hex.slice(12, 16)}-${hex.slice(16, 28)}`;
 }

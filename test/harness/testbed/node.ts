@@ -1,6 +1,7 @@
 // Power of one node, and the way into it.
 import { openSync, closeSync, existsSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { becomesTrue } from '../waiting.ts';
+import { mustBeUp, uuidOf, vmName } from './definition.ts';
 import { openLoopMounts, thawAndClose } from './disks/loop-mounts.ts';
 import { createGroups, groupsOf, isOccupied, killGroup, removeGroups } from './host/cgroups.ts';
 import {
@@ -31,6 +32,7 @@ export async function powerOn(layout: Layout, node: string, firmwareSeconds = 0)
   const env = {
     PATH: rootPath,
     NODE: node,
+    UUID: uuidOf(vmName(mustBeUp(layout), node)),
     ROOT: files.root,
     CUT: files.cut,
     SWITCH: layout.netns('switch'),

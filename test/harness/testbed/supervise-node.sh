@@ -40,7 +40,7 @@ while :; do
   sleep "$FIRMWARE"
   plugIn
   SYSTEMD_NSPAWN_TMPFS_TMP=0 systemd-nspawn --quiet --boot --directory="$ROOT" --machine="$NETNS" --hostname="$NODE" \
-    --register=no --keep-unit --settings=no --network-namespace-path="/run/netns/$NETNS" --capability=all \
+    --setenv="container_uuid=$UUID" --register=no --keep-unit --settings=no --network-namespace-path="/run/netns/$NETNS" --capability=all \
     --resolv-conf=off --timezone=off --link-journal=no --console=pipe "${shared[@]}"
   code=$?
   unwire

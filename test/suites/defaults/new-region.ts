@@ -39,7 +39,8 @@ async function buildUnheard(stage: Stage, row: string): Promise<void> {
   };
   const heard = await overhear(stage.testbed.layout, words, async () => {
     await expectExit(stage, 0, 'bootstrap', '--plan');
-    await expectExit(stage, 0, 'bootstrap');
+    assert.match(await expectExit(stage, 0, 'bootstrap'), /FENCE_TEST_FOLLOWS/);
+    assert.match(await expectExit(stage, 0, 'bootstrap'), /nothing was executed/);
     await writeRow(stage, row);
     await shell(stage, 'db1', `echo ${words.canary} | nc -u -w1 ${addressOf('db2')} 9 || true`);
   });
@@ -101,7 +102,7 @@ export async function buildFromLeastFile(bare: Stage): Promise<void> {
   const text = bare.region.text.replace('tls: none\n', '').replace('mode: async, ', '');
   const stage = withRegionFile(bare, 'least.yaml', text);
   await stage.must('admin', ['rm', '-rf', join(stage.region.folder, 'dc1-tls')]);
-  await expectExit(stage, 0, 'bootstrap', '--skip-fence-test');
+  await expectExit(stage, 0, 'bootstrap');
   const primary = await untilPrimary(stage);
   assert.equal(
     await sql(stage, primary, 'select sync_state, ssl from pg_stat_replication join pg_stat_ssl using (pid)'),

@@ -1,10 +1,16 @@
 // What a region is if its file leaves keys out.
 import { onTestbed, type RegionCase } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
+import { refuseWrongFencing } from './fencing.ts';
 import { buildFromLeastFile, buildFromRequiredFlags } from './new-region.ts';
 import { upgradeAndHarden } from './running-region.ts';
 
 const cases: readonly RegionCase[] = [
+  {
+    name: 'fencing that names strangers or logs in by HTTP is refused, and an unproved one is not green',
+    level: 'release',
+    play: refuseWrongFencing,
+  },
   {
     name: 'a file written by hand without mode and tls gives a synchronous, encrypted region',
     level: 'release',

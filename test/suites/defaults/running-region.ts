@@ -1,10 +1,9 @@
 // A region of 1.3.0 whose file has none of the keys that have a new default. It follows the steps of CHANGELOG.md.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseDocument } from 'yaml';
-import { checkOutRelease } from '../../harness/packages/upgrade.ts';
+import { buildRelease, listPrintedKeys } from '../../harness/packages/missing-keys.ts';
 import { untilPrimary } from '../../harness/region/kinds/jobs.ts';
 import { withRegionFile, type Stage } from '../../harness/region/stage.ts';
 import { expectKept, survive } from '../../harness/region/survived.ts';
@@ -15,12 +14,6 @@ import { untilFits } from '../../harness/waiting.ts';
 import { isRowReadable } from './clients.ts';
 import { expectExit } from './commands.ts';
 
-function buildRelease(version: string): string {
-  const checkout = checkOutRelease(version);
-  execFileSync(process.execPath, ['scripts/build.ts'], { cwd: checkout });
-  return join(checkout, 'dist/cfha');
-}
-
 /** The keys are paths with dots. Undefined removes a key. */
 function withKeys(stage: Stage, keys: Readonly<Record<string, unknown>>): Stage {
   const file = parseDocument(stage.region.text);
@@ -28,16 +21,6 @@ function withKeys(stage: Stage, keys: Readonly<Record<string, unknown>>): Stage 
     if (value === undefined) file.deleteIn(path.split('.'));
     else file.setIn(path.split('.'), value);
   return withRegionFile(stage, 'running.yaml', file.toString());
-}
-
-function listPrintedKeys(refusal: string): Record<string, unknown> {
-  const lines = [...refusal.matchAll(/add the line "(\w+): (.*?)" (?:at the top level|under ([\w.]*\w))/g)];
-  return Object.fromEntries(
-    lines.map(([, name = '', value = '', parent]) => [
-      parent === undefined ? name : `${parent}.${name}`,
-      parseDocument(value).toJS() as unknown,
-    ]),
-  );
 }
 
 async function describeRegion(stage: Stage): Promise<string> {
@@ -57,7 +40,12 @@ async function upgrade(stage: Stage): Promise<Stage> {
   await expectExit(stage, 0, 'upgrade-cfha', '--yes');
   await expectExit(stage, 0, 'bootstrap', '--check');
   const keys = listPrintedKeys(await expectExit(stage, 2, 'apply', '--restart', '--yes'));
-  assert.partialDeepStrictEqual(keys, { 'postgres.replication.mode': 'async', tls: 'none', backup: 'none' });
+  assert.partialDeepStrictEqual(keys, {
+    'postgres.replication.mode': 'async',
+    'postgres.replication.max_lag': 'none',
+    tls: 'none',
+    backup: 'none',
+  });
   const kept = withKeys(stage, keys);
   await expectExit(kept, 0, 'apply', '--yes');
   assert.equal(await describeRegion(kept), before);
@@ -74,7 +62,13 @@ const connectsWithoutTls = async ({ on, region }: Stage): Promise<boolean> => {
 
 export async function upgradeAndHarden(bare: Stage): Promise<void> {
   rmSync(join(bare.region.folder, 'dc1-tls'), { recursive: true, force: true });
-  const least = withKeys(bare, { 'postgres.replication.mode': undefined, tls: undefined, backup: undefined });
+  const least = withKeys(bare, {
+    'postgres.replication.mode': undefined,
+    'postgres.replication.max_lag': undefined,
+    tls: undefined,
+    backup: undefined,
+    verify: undefined,
+  });
   await expectExit({ ...least, cfha: buildRelease('1.3.0') }, 0, 'bootstrap');
   let kept = least;
   await whileUndisturbed(least, 'the upgrade', async () => (kept = await upgrade(least)));

@@ -8,6 +8,7 @@ import {
 import type { NodeView, View } from '../../../lib/pacemaker/cib/region-view.ts';
 import type { StatusFacts } from '../../../status/facts/facts.ts';
 import { deriveRegion } from '../../../status/judge/region.ts';
+import { buildRecordWrite, listPowerProofs } from '../../../lib/pacemaker/fencing/power/proofs.ts';
 
 type Changes = Partial<Omit<NodeView, 'attributes'>> & { readonly attributes?: Readonly<Record<string, string>> };
 
@@ -36,6 +37,17 @@ export const standby = (name: string, changes: Changes = {}): NodeView =>
 
 /** A healthy region: db1 is the primary, db2 its standby. */
 export function aView(changes: Partial<View> = {}): View {
+  const view = anUnprovedView(changes);
+  const record = { state: 'proved', atMs: 1_700_000_000_000, offSeconds: undefined } as const;
+  const writes = listPowerProofs(view).map((use) => buildRecordWrite(use, record));
+  const prove = (node: NodeView): NodeView => {
+    const proofs = writes.filter((one) => one.node === node.name).map(({ name, value = '' }) => [name, value] as const);
+    return { ...node, attributes: { ...Object.fromEntries(proofs), ...node.attributes } };
+  };
+  return { ...view, nodes: view.nodes.map(prove) };
+}
+
+function anUnprovedView(changes: Partial<View>): View {
   const ids = changes.devices?.map(({ id }) => id) ?? ['fencing'];
   const device = { agent: 'stonith:fence_vmware_soap', attributes: {}, disabled: false, bans: {}, ownConstraints: [] };
   return {

@@ -1,4 +1,4 @@
-// What the drill `fence` has shown about each device of each node. The record is a permanent attribute of that node:
+// What the drill `fence`, or a comparison of UUIDs, has shown about each device of each node. The record is a permanent attribute of that node:
 // `STATE TIME DIGEST [OFF_SECONDS [ORDER_SECONDS]]`. It counts only while the device has the options of that digest.
 import { createHash } from 'node:crypto';
 import { isSecretName } from '../../../host/secrets/names.ts';
@@ -9,11 +9,14 @@ import { findMachine } from '../device.ts';
 import type { DeviceUse } from './hazards.ts';
 import { listPowerLevels } from './shape.ts';
 
+const states = ['proved', 'failed', 'compared', 'stranger'] as const;
+
 /**
+ * `compared` and `stranger`: the device names the node's own machine, or another one; no drill has tried it.
  * `offSeconds`: the time from the order until the power was off. `orderSeconds`: the agent's whole time for that order.
  */
 export type DrillRecord = Readonly<{
-  state: 'proved' | 'failed';
+  state: (typeof states)[number];
   atMs: number;
   offSeconds: number | undefined;
   orderSeconds?: number | undefined;
@@ -48,8 +51,9 @@ export function buildRecordWrite(
 }
 
 function parseRecord(use: DeviceUse, value = ''): DrillRecord | undefined {
-  const [, state, time, digest, ...times] = /^(\w+) (\d{1,11}) (\w+)(?: (\d+))?(?: (\d+))?/.exec(value) ?? [];
-  if ((state !== 'proved' && state !== 'failed') || digest !== digestOptions(use)) return undefined;
+  const [, word, time, digest, ...times] = /^(\w+) (\d{1,11}) (\w+)(?: (\d+))?(?: (\d+))?/.exec(value) ?? [];
+  const state = states.find((one) => one === word);
+  if (state === undefined || digest !== digestOptions(use)) return undefined;
   const [offSeconds, orderSeconds] = times.filter(Boolean).map(Number);
   return { state, atMs: 1000 * Number(time), offSeconds, orderSeconds };
 }

@@ -74,7 +74,9 @@ async function operateEncryptedRegion(stage: Stage): Promise<void> {
   const next = await findPrimary(stage, 300);
   await untilMoreRows(stage, next, 100);
   stage.say(describeReport(await during.stop(), []));
-  stage.say(await stage.must(next, ['cfha', 'rejoin', primary, '--clone', '--yes'], { timeoutMs: 300_000 }));
+  stage.say(
+    await stage.must(next, ['cfha', 'rejoin', primary, '--clone', '--accept-loss', '--yes'], { timeoutMs: 300_000 }),
+  );
   await untilHealthy(stage, 60);
 
   const before = await Promise.all(stage.nodes.map((node) => readSerial(stage, node)));

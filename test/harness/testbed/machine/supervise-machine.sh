@@ -25,7 +25,7 @@ shared=()
 
 cd "$MACHINE" || exit 1
 # norandmaps: qemu translates a program again whenever it runs at another address. no_timer_check: that check fails on a busy host.
-ip netns exec "$SWITCH" qemu-system-x86_64 -accel tcg -cpu Nehalem -m 2G -nodefaults -display none -serial stdio \
+ip netns exec "$SWITCH" qemu-system-x86_64 -accel tcg -cpu Nehalem -m 2G -uuid "$UUID" -nodefaults -display none -serial stdio \
   -kernel kernel -initrd initrd -append "root=/dev/vda rw console=ttyS0 quiet mitigations=off norandmaps no_timer_check crashkernel=256M $(cat parameters)" \
   -drive file=disk.qcow2,if=virtio "${shared[@]}" -device virtio-rng-pci -device i6300esb -monitor "unix:$MONITOR,server=on,wait=off" \
   -netdev "tap,id=cable,ifname=$NODE,script=no,downscript=no" -device "virtio-net-pci,netdev=cable,mac=$MAC,romfile="

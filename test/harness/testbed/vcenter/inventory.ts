@@ -1,6 +1,5 @@
 // The virtual machines that the vCenter shows: one per node.
-import { createHash } from 'node:crypto';
-import { definitionOf, nodesOf, vmName } from '../definition.ts';
+import { definitionOf, nodesOf, uuidOf, vmName } from '../definition.ts';
 import { nodeNumber, type Layout } from '../layout.ts';
 import { isOn } from '../node.ts';
 import { isSuspended } from './suspension.ts';
@@ -23,10 +22,4 @@ export function machinesOf(layout: Layout): readonly Machine[] {
       power: isSuspended(layout, node) ? 'suspended' : isOn(layout, node) ? 'on' : 'off',
     };
   });
-}
-
-/** Always the same for the same name, and shaped as VMware's are. */
-function uuidOf(name: string): string {
-  const hex = createHash('sha256').update(name).digest('hex');
-  return `4237${hex.slice(0, 4)}-${hex.slice(4, 8)}-${hex.slice(8, 12)}-${hex.slice(12, 16)}-${hex.slice(16, 28)}`;
 }

@@ -15,11 +15,13 @@
       <node id="1" uname="db1">
         <instance_attributes id="nodes-1">
           <nvpair id="nodes-1-postgresql-data-status" name="postgresql-data-status" value="LATEST"/>
+          <nvpair id="nodes-1-cfha-fenced-by-fencing" name="cfha-fenced-by-fencing" value="proved 1796000000 b0f14193c2e2"/>
         </instance_attributes>
       </node>
       <node id="2" uname="db2">
         <instance_attributes id="nodes-2">
           <nvpair id="nodes-2-postgresql-data-status" name="postgresql-data-status" value="STREAMING|ASYNC"/>
+          <nvpair id="nodes-2-cfha-fenced-by-fencing" name="cfha-fenced-by-fencing" value="proved 1796000000 1eb5ede10e6d"/>
         </instance_attributes>
       </node>
     </nodes>

@@ -1,8 +1,9 @@
 import { describe, expect, it } from '@jest/globals';
 import { compareFiles } from '../../../../bootstrap/applied/file-differences.ts';
-import { addMissingKeys, completeRecordedFile, formatKeyLine } from '../../../../region/file/safe-defaults.ts';
+import { addMissingKeys, completeRecordedFile } from '../../../../region/file/safe-defaults.ts';
 import { regionFileSchema, usesTls } from '../../../../region/file/schema.ts';
 import { recordedRegion } from '../../../harness/region/kinds/recorded.ts';
+import { formatKeyLine } from '../../../../lib/config-file/missing-keys.ts';
 
 const { user, password } = recordedRegion.postgres.replication;
 const least = { ...recordedRegion, postgres: { ...recordedRegion.postgres, replication: { user, password } } };
