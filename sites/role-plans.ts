@@ -55,13 +55,14 @@ function describeWalEnd(host: string, end: bigint | undefined, timeline: number 
   return `The WAL of ${host} ends at ${end === undefined ? 'an unknown LSN' : formatLsn(end)}, on timeline ${timeline ?? '?'}.`;
 }
 
-export function describeRejoinLoss(local: TimelineHistory, primary: TimelineHistory): string {
+/** Returns undefined if, by timelines and LSNs, the primary has all WAL of this host. */
+export function describeRejoinLoss(local: TimelineHistory, primary: TimelineHistory): string | undefined {
   const shared = findSharedSpan(local, primary);
   if (shared === undefined)
     return 'The database of this host is unrelated to that of the primary: all its data are lost.';
   return shared.to < local.end
     ? `${local.end - shared.to} bytes of WAL after ${formatLsn(shared.to)} are on this host, and not on the primary: their changes are lost. To keep them, see ${keepCommitsPage}`
-    : 'By timelines and LSNs, the primary has all WAL of this host.';
+    : undefined;
 }
 
 export function formatNoSteps(plan: NoSteps): LogLine {

@@ -35,6 +35,7 @@ export type Installation = {
 
 export type PairContext = RegionContext & {
   readonly keys: SitesFileKeys;
+  readonly gainsTls: boolean;
   /** The content of global.yaml. */
   readonly config: PairSpec;
   /** The files of each host. The key is the host name of a site, or the address of a witness. */
@@ -52,7 +53,7 @@ export function listWitnessNodes({ pair }: RegionSpec): Node[] {
 /** Returns the context of a pair, or the problems that `cfha sites install` would find in its global.yaml. */
 export function buildPairContext(
   region: RegionContext,
-  { spec, secret = '' }: Pick<SitesFile, 'spec' | 'secret'>,
+  { spec, secret = '', gainsTls = false }: Pick<SitesFile, 'spec' | 'secret' | 'gainsTls'>,
 ): PairContext | { readonly problems: readonly Problem[] } {
   const text = formatPairConfig(spec, region.layout);
   const parsed = parsePairSpec(text);
@@ -87,6 +88,7 @@ export function buildPairContext(
     jobFiles: region.jobFiles.filter(({ path }) => listManagedJobs(spec).paths.includes(path)),
     secretFiles: [buildPassfile(region)],
     keys: spec.keys,
+    gainsTls,
     config,
     installations: Object.fromEntries([...sites, ...witnesses]),
   };

@@ -22,6 +22,8 @@ export type MemberFacts = {
   readonly followedEpoch: number | undefined;
   /** Whether the data directory has standby.signal, and no interrupted pg_rewind has left it inconsistent. */
   readonly startsAsStandby: boolean;
+  /** Whether this is a running standby whose primary_conninfo does not verify the primary. */
+  readonly streamsUnverified: boolean;
   /** Whether the service user can write in `archive.write`. */
   readonly canArchive: boolean;
   /** The public ssh key with which this site logs in to the other site, in base64. */

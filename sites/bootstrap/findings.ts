@@ -86,8 +86,11 @@ function listInstalledPairFindings(context: PairContext, facts: PairFacts, host:
   if (installed === undefined || !text.startsWith(formatConfigHeader(context.keys)))
     return [{ code: 'PAIR_FOREIGN', host, file: configFile }];
   const secrets = getOwn(context.installations, host)?.inputs.filter(({ path }) => path === voterSecretPath) ?? [];
+  // TLS can be added.
+  const { ca } = context.config.database;
+  const kept = { ...installed, database: { ...(ca !== undefined && { ca }), ...installed.database } };
   const changed = [
-    ...fixedSections.flatMap(([name, keys]) => (isDeepStrictEqual(installed[name], context.config[name]) ? [] : keys)),
+    ...fixedSections.flatMap(([name, keys]) => (isDeepStrictEqual(kept[name], context.config[name]) ? [] : keys)),
     ...secrets.filter((file) => isFileChanging(file, member)).map(() => 'the secret of the witnesses'),
   ];
   return changed.map((what) => ({ code: 'PAIR_CHANGED', host, what }));

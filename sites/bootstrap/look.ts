@@ -60,7 +60,17 @@ const savedStateSchema = z.object({ followed: z.number() }).catch({ followed: 0 
 
 const noSite: NonNullable<MemberAnswer['site']> = { isRewinding: false, authorizedKeys: [] };
 
-export function toMemberFacts({ look, config, votesFor, site = noSite }: MemberAnswer): MemberFacts {
+function streamsUnverified({ server, settingLines = [] }: HostFacts): boolean {
+  const conninfo = settingLines.findLast(({ name }) => name === 'primary_conninfo');
+  return server.state === 'standby' && conninfo?.value.includes('verify-full') === false;
+}
+
+export function toMemberFacts({
+  look,
+  config,
+  votesFor,
+  site = noSite,
+}: MemberAnswer): Omit<MemberFacts, 'streamsUnverified'> {
   const { status = '', state, isRewinding, loginKey, authorizedKeys } = site;
   const { hasStandbySignal, canArchive } = look.postgres.site ?? { hasStandbySignal: false, canArchive: false };
   return {
@@ -97,7 +107,11 @@ export function createPairFactsCollector(context: PairContext, hosts: Hosts): Si
     const { answer } = seen;
     known.set(name, answer.look.known);
     const host = toHostFacts(answer.look, context.spec.cluster.resources.postgresql);
-    return { name, host: omitStandbySettings(host), member: toMemberFacts(answer) };
+    return {
+      name,
+      host: omitStandbySettings(host),
+      member: { ...toMemberFacts(answer), streamsUnverified: streamsUnverified(host) },
+    };
   };
   return async () => {
     const answers = await Promise.all(Object.keys(context.installations).map(lookAt));

@@ -1,9 +1,9 @@
-// Gives a site the directory of its archive, and its first data.
+// Gives a site the directory of its archive, its first data, and its connection to the other site.
 import { dirname } from 'node:path';
 import * as z from 'zod';
 import { serviceUser } from '../../bootstrap/files/data-directory.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
-import { exists } from '../../lib/host/files/disk.ts';
+import { exists, readSavedText } from '../../lib/host/files/disk.ts';
 import { isPresent } from '../../lib/host/files/tree.ts';
 import { requireUser } from '../../lib/host/identity.ts';
 import { defineNodeCall } from '../../lib/host/node-calls/call.ts';
@@ -11,6 +11,10 @@ import { runChecked } from '../../lib/host/processes/checked.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { makeMissingDirectory } from '../../node/data/new-directory.ts';
 import { executablePath } from '../../region/inventory/paths.ts';
+import { writeStandbySettings } from '../commands/standby-files.ts';
+import { parsePairSpec } from '../config/pair-file.ts';
+import { configFile } from '../config/site-name.ts';
+import { findOwnSite, findServiceUser } from '../config/site.ts';
 
 /**
  * Refuses if the file `mark` shows that the site has had an archive before. In that case a mount is probably missing,
@@ -40,5 +44,20 @@ export const cloneSiteCall = defineNodeCall({
     makeMissingDirectory(dirname(data), user, 0o755);
     if (asServiceUser(user, () => isPresent(`${data}/PG_VERSION`))) throw new OperationalError(`${data} has data now`);
     await runChecked(exec, [executablePath, 'sites', 'rejoin', '--yes']);
+  },
+});
+
+/** Writes the connection to the other site anew, from the installed global.yaml. */
+export const followSiteCall = defineNodeCall({
+  name: 'follow-site',
+  request: z.object({}),
+  answer: z.void(),
+  run: async (_, { exec }) => {
+    const read = parsePairSpec(readSavedText(configFile) ?? '');
+    const site = 'spec' in read ? findOwnSite(read.spec) : undefined;
+    if (!('spec' in read) || site === undefined)
+      throw new OperationalError(`${configFile} does not describe this site`);
+    const { spec } = read;
+    writeStandbySettings({ spec, site, user: await findServiceUser(spec, exec) }, spec.postgres.data);
   },
 });

@@ -12,7 +12,8 @@ import { getMember, lacksData, listPrimaries, type PairFacts } from './facts.ts'
 import { serviceUnit } from './paths.ts';
 import { warnOfRejoin } from '../rules/loss/rejoin-warning.ts';
 import { buildGoalCall } from '../../lib/host/node-calls/call.ts';
-import { cloneSiteCall } from './node-steps.ts';
+import { reloadCommand } from '../../bootstrap/plan/goals/data/standby-data.ts';
+import { cloneSiteCall, followSiteCall } from './node-steps.ts';
 
 /**
  * How long a goal waits for the sites' roles. A new witness grants no vote for up to 30 s, and `cfha sites watch`
@@ -126,6 +127,22 @@ export function buildStartAtBootGoal({ config }: PairContext): Goal<PairFacts> {
     lacks: (facts) => listChanges(facts).map(([name, verb]) => `${name}: ${serviceUnit} is not ${verb}d`),
     commands: (facts) => listChanges(facts).map(([name, verb]) => systemctlCommand(name, verb)),
   };
+}
+
+export function buildStreamEncryptedGoals(context: PairContext): Goal<PairFacts>[] {
+  const listPlain = (facts: PairFacts) =>
+    listNodeNames(context).filter((name) => getMember(facts, name).streamsUnverified);
+  const goal: Goal<PairFacts> = {
+    id: 'pair/encrypted',
+    title: 'the standby connects with TLS, and verifies the primary',
+    lacks: (facts) => listPlain(facts).map((name) => `${name}: primary_conninfo does not demand TLS`),
+    commands: (facts) =>
+      listPlain(facts).flatMap((on) => [
+        { on, summary: 'write primary_conninfo', ...buildGoalCall(followSiteCall, {}) },
+        reloadCommand(context, on),
+      ]),
+  };
+  return context.config.database.ca === undefined ? [] : [goal];
 }
 
 function listHealthProblems(facts: PairFacts, name: string): string[] {

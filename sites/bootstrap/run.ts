@@ -20,7 +20,6 @@ import { collectFindings, findOptionProblems, listSurveyFindings } from '../../b
 import type { Problem } from '../../lib/config-file/yaml-file.ts';
 import { connectHosts, selectConnectionMode, type Connections } from '../../lib/host/connections.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
-import { formatPairPromises, listPairPromises } from '../rules/pair-promises.ts';
 import { buildPairContext, listWitnessNodes, type PairContext } from './context.ts';
 import { formatRoundTrips, listDistanceFindings } from './distance/findings.ts';
 import { measureRoundTrips } from './distance/measurement.ts';
@@ -30,6 +29,7 @@ import { createPairFactsCollector } from './look.ts';
 import { listPairGoals } from './plan.ts';
 import { buildSettingsInForceGoal, settingsInForceGoalId } from './role-goals.ts';
 import { parseSitesFile, type PairRegionSpec, type SitesFile } from './sites-file.ts';
+import { settleSitesFile } from './missing-keys.ts';
 
 export type PairRun = BootstrapRunContext & {
   readonly context: PairContext;
@@ -60,7 +60,13 @@ export async function bootstrapPair(request: PairRequest): Promise<ExitCode> {
     selectConnectionMode(request.mode !== 'apply'),
   );
   try {
-    return await surveyAndBootstrap(request, file, hosts);
+    const settled = await settleSitesFile(file, hosts);
+    if ('problems' in settled) return reportProblems(request, settled.problems);
+    if (settled.unwritten.length > 0 && request.mode !== 'check' && request.upgradePair === undefined) {
+      request.printer.messages(`${request.file.name}: nothing was changed`, settled.unwritten);
+      return 2;
+    }
+    return await surveyAndBootstrap(request, settled.file, hosts);
   } finally {
     await hosts.close();
   }
@@ -183,11 +189,6 @@ function reportSuccess(
   { request: { printer }, context }: PairRun,
   { facts, executed }: Extract<GoalLoopOutcome<PairFacts>, { ended: 'done' }>,
 ): ExitCode {
-  const { witnesses, failover } = context.config;
-  if (witnesses === undefined)
-    printer.hint(
-      ['WITHOUT WITNESSES:', ...formatPairPromises(listPairPromises(failover.automatic === false))].join('\n'),
-    );
   const [primary = ''] = listPrimaries(facts);
   const standby = Object.keys(facts.hosts).find((name) => name !== primary) ?? '';
   const pending = findUnreachedGoals([buildSettingsInForceGoal(context)], facts);

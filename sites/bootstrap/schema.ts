@@ -94,6 +94,7 @@ const reasonsByRefusedKey: Readonly<Record<string, string>> = {
   'postgres.memory': 'only a region has this key; use postgres.settings',
   'postgres.parameters': 'a pair has no resource agent',
   'postgres.replication.synchronous_standbys': asynchronousText,
+  'postgres.replication.max_lag': 'a pair has failover.max_loss_mb',
   'postgres.replication.vip': 'a pair has no virtual IP',
   'firewall.administrators': 'a pair has no pcs',
 };
@@ -103,7 +104,10 @@ const reasonsByRefusedKey: Readonly<Record<string, string>> = {
  * parsed YAML.
  */
 export function findUnsupportedKeys(file: unknown): Problem[] {
-  const at = (path: string) => findValueAt(file, path.split('.'));
+  const at = (path: string) => {
+    const value = findValueAt(file, path.split('.'));
+    return path === 'backup' && value === 'none' ? undefined : value;
+  };
   const omitted = Object.keys(regionFileSchema.shape).filter((name) => !Object.hasOwn(sitesFileSchema.shape, name));
   const reasons = Object.entries({
     ...Object.fromEntries(omitted.map((name) => [name, 'only a region has this key'])),

@@ -17,6 +17,8 @@ import type { PairSpec } from '../config/schema.ts';
 import { siteNames } from '../config/site-name.ts';
 import { passfilePath, serviceName, siteKeyPath, voterSecretPath } from './paths.ts';
 import { findUnsupportedKeys, sitesFileSchema, type SitesFileKeys } from './schema.ts';
+import { readCertificates } from '../../region/certificates/certificate-files.ts';
+import { findConsistencyProblems } from '../../region/file/consistency.ts';
 
 /**
  * A pair, described as a region of two nodes so that the goals of `cfha bootstrap` can be reused. `keys`: the parsed
@@ -25,8 +27,10 @@ import { findUnsupportedKeys, sitesFileSchema, type SitesFileKeys } from './sche
 export type PairRegionSpec = RegionSpec & { readonly keys: SitesFileKeys };
 /**
  * A parsed sites file with its secrets. `secret`: the content of `witnesses.secret.file`; undefined without witnesses.
+ * `content`: the keys as the file has them. `gainsTls`: whether the file gives TLS to a pair that runs without.
  */
-export type SitesFile = RegionFile<PairRegionSpec> & { readonly secret: string | undefined };
+export type SitesFile = RegionFile<PairRegionSpec> &
+  Readonly<{ secret: string | undefined; content: unknown; gainsTls?: boolean }>;
 
 type Problems = { readonly problems: readonly Problem[] };
 
@@ -45,7 +49,15 @@ export function parseSitesFile(text: string, folder: string, here: SecretInput =
   const placed = (all: readonly Problem[]) => parsed.placed(all.map(convertToSiteKey));
   const asRegion = { value: addNodes(parsed.value), placed };
   const read = completeRegionFile(asRegion, result, { folder, here, problems: [...invalid, ...problems] });
-  return 'problems' in read ? read : { ...read, secret };
+  return 'problems' in read ? read : { ...read, secret, content: parsed.value };
+}
+
+/** Returns the file with more keys, which name no further secret. */
+export function replaceSitesContent(file: SitesFile, content: unknown): SitesFile | Problems {
+  const result = sitesFileSchema.transform(deriveRegionSpec).safeParse(addApplicationKeys(content));
+  const problems = [...listSchemaProblems(result, content), ...findConsistencyProblems(addNodes(content))];
+  if (!result.success || problems.length > 0) return { problems: file.parsed.placed(problems) };
+  return { ...file, content, spec: result.data, certificates: readCertificates(result.data, file.folder) };
 }
 
 /**

@@ -25,6 +25,7 @@ import { hasStartCheck, readBootState, setStartAtBoot } from '../start-at-boot.t
 import { removeHostFiles } from './removal.ts';
 import { calculateLeaseMs } from '../lease/majority.ts';
 import {
+  gateUnitName,
   listObsoleteHostFiles,
   listHostFiles,
   startCheckUnitName,
@@ -32,12 +33,12 @@ import {
   type HostFile,
   type HostFileOptions,
 } from '../rules/host-files.ts';
-import { formatPairPromises, listPairPromises } from '../rules/pair-promises.ts';
 import { findRegionProblems, addTicketConstraint } from '../region/membership.ts';
 import type { RegionSite } from '../region/cluster.ts';
 import { isRegion } from '../config/site-hosts.ts';
 import { findServiceUser, type PairHost } from '../config/site.ts';
 import { readCaCertificate } from '../config/tls.ts';
+import { unitFilePath } from '../../lib/host/processes/systemd.ts';
 
 export type InstallOptions = PairHost & {
   readonly cfha: string;
@@ -106,8 +107,7 @@ function describeHost(options: InstallOptions, host: HostRole): HostFileOptions 
   return { host, cfha, service: spec.postgres.service, hasWitnesses: spec.witnesses !== undefined, cron, isRegionNode };
 }
 
-function printWarnings({ spec, secret, cron, out }: InstallOptions, host: HostRole): void {
-  if (spec.witnesses === undefined) out(`${describePairWithoutWitnesses(spec)}\n`);
+function printWarnings({ secret, cron, out }: InstallOptions, host: HostRole): void {
   if (host === 'witness' && secret !== undefined && parseWitnessAddress(secret) === undefined)
     out(`${siteSecretOnWitnessText}\n`);
   if (cron && host === 'first') out(`${cronOnFirstSiteText}\n`);
@@ -130,8 +130,17 @@ async function findInstallProblems(options: InstallOptions, host: HostRole | und
   return [
     ...ofSite,
     ...unfinished,
+    ...findUnwrittenTakeover(options.spec),
     ...(byCron ? [problem] : []),
     ...(await findRegionProblems(findOwnRegion(options))),
+  ];
+}
+
+/** An installed site keeps its automatic takeover, because both sites must agree on it. */
+export function findUnwrittenTakeover({ witnesses, failover }: InstallOptions['spec']): readonly string[] {
+  if (witnesses !== undefined || failover.automatic !== undefined || exists(unitFilePath(gateUnitName))) return [];
+  return [
+    'without witnesses, an automatic takeover leaves two primaries when the link is cut. Add witnesses to global.yaml, or write failover.automatic: false, or true to accept that',
   ];
 }
 
@@ -167,14 +176,6 @@ async function withNewGuard(
   // The watch of an earlier release gives no permit.
   permitExtensions(readState().epoch);
   await restartServices();
-}
-
-function describePairWithoutWitnesses({ failover }: InstallOptions['spec']): string {
-  const needsConfirmation = failover.automatic === false;
-  const heading = needsConfirmation
-    ? 'WITHOUT WITNESSES, and failover.automatic is false. The other site must have the same setting.'
-    : 'WITHOUT WITNESSES, two primaries are possible. To prevent that, set "witnesses", or failover.automatic to false, in global.yaml.';
-  return [heading, ...formatPairPromises(listPairPromises(needsConfirmation))].join('\n');
 }
 
 const siteSecretOnWitnessText = `This witness has the secret of the sites, with which it could forge their messages. On a site, run cfha sites witness-secret ADDRESS with

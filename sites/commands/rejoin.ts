@@ -63,7 +63,7 @@ export async function planSiteRejoin(site: Site, clone: boolean): Promise<Plan> 
   if (region !== undefined) expectAllNodesPresent(await readRegionView(site));
   const here = `${region === undefined ? '' : 'each node of '}${hosts[site.site]}`;
   const there = getOtherSiteSpec(site).host;
-  const cloning = `replace the data by a base backup of ${there}, which preserves no WAL`;
+  const cloning = `preserve any WAL that only ${here} has, and replace the data by a base backup of ${there}`;
   const plan = [
     `keep clients from ${here}, and stop its database for a rejoin`,
     decision.way === 'clone'
@@ -71,11 +71,12 @@ export async function planSiteRejoin(site: Site, clone: boolean): Promise<Plan> 
       : `if the data have diverged, preserve the discarded WAL and rewind the data; if they cannot follow, replace them by a base backup of ${there}`,
     `start ${here} as a standby of ${there}`,
   ];
-  return { plan, warnings: startsAs === 'nothing' ? [] : [await measureRejoinLoss(site)] };
+  const loss = startsAs === 'nothing' ? undefined : await measureRejoinLoss(site);
+  return loss === undefined ? { plan } : { plan, warnings: [loss], loses: true };
 }
 
 /** A failed measurement refuses nothing, because a rejoin is also the remedy for damaged data. */
-async function measureRejoinLoss(site: Site): Promise<string> {
+async function measureRejoinLoss(site: Site): Promise<string | undefined> {
   try {
     const { lineage } = await readLocalHistory(describeSiteServers(site));
     return describeRejoinLoss(lineage, await queryOtherHistory(site));

@@ -56,6 +56,12 @@ function buildRequireAuthOption(data: string, passwords: PasswordMethod): string
  * replace it.
  */
 export function writeStandbyFiles(site: Pick<Site, 'spec' | 'site' | 'user'>, data: string): void {
+  writeStandbySettings(site, data);
+  asServiceUser(site.user, () => replaceFile(`${data}/standby.signal`, '', { ...site.user, mode: 0o600 }));
+}
+
+/** A primary ignores these settings. */
+export function writeStandbySettings(site: Pick<Site, 'spec' | 'site' | 'user'>, data: string): void {
   const { database, postgres } = site.spec;
   const restore = buildRestoreCommand(site.spec, findOwnExecutable() ?? 'cfha');
   const file = `${data}/postgresql.auto.conf`;
@@ -68,7 +74,6 @@ export function writeStandbyFiles(site: Pick<Site, 'spec' | 'site' | 'user'>, da
   asServiceUser(site.user, () => {
     if (isMissing(file)) replaceFile(file, '', { ...site.user, mode: 0o600 });
     rewriteFile(file, (text) => replaceStandbySettings(text, settings));
-    replaceFile(`${data}/standby.signal`, '', { ...site.user, mode: 0o600 });
   });
 }
 

@@ -134,7 +134,14 @@ export async function planSwitchover(
   ];
   const losses = await findUnloggedLossOnHost(site.exec, { data, bindir, user: site.user.name });
   const notes = await noteLongTransactions(await createOtherSiteQuery(site), options);
-  return { ...notes, plan, wait: 'a few seconds', warnings: [...losses, ...(notes.warnings ?? [])], identity: losses };
+  return {
+    ...notes,
+    plan,
+    wait: 'a few seconds',
+    warnings: [...losses, ...(notes.warnings ?? [])],
+    loses: losses.length > 0,
+    identity: losses,
+  };
 }
 
 /**

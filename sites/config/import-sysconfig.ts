@@ -119,7 +119,7 @@ export function formatImportedConfig({ values }: Sysconfig, found: HostValues): 
       password_auth: 'md5', // Red Hat's scripts were written for PostgreSQL 9.2, which has no SCRAM
     },
     postgres: { programs: found.programs, data: found.data, service: found.service },
-    failover: { failures: parseFailureCount(values.MAX_PRIMARY_FAILCOUNT), interval: 60 },
+    failover: { failures: parseFailureCount(values.MAX_PRIMARY_FAILCOUNT), interval: 60, automatic: false },
     ...(write === undefined ? {} : { archive: { write, read: read ?? write, days: 7 } }),
     ...(found.hasIptablesRules === true ? { gate: { firewall: 'iptables' } } : {}),
     ssh: { user: values.PGSQL_SSH_USER ?? 'root' },

@@ -91,9 +91,13 @@ const failoverSection = mapping({
   failures: key(
     integer(1, 100).default(2),
     'number of consecutive failed checks of the first site after which the second site is promoted',
-    '2',
+    '2; in the sites file of a new pair 4, unless failed checks alone can promote a site',
   ),
-  interval: key(duration('seconds', [1, 3600]).default(60), 'seconds between two checks of the other site', '60'),
+  interval: key(
+    duration('seconds', [1, 3600]).default(60),
+    'seconds between two checks of the other site',
+    '60; in the sites file of a new pair 2, with the same exception',
+  ),
   // The defaults of these keys are not written to global.yaml, which earlier releases could then not read.
   max_loss: key(
     duration('seconds', [1, 31_536_000]).optional(),
@@ -119,8 +123,8 @@ const failoverSection = mapping({
   ),
   automatic: key(
     trueOrFalse.optional(),
-    'false, in a pair without witnesses: a site takes over only after `cfha sites confirm-off`',
-    'true',
+    'in a pair without witnesses: with false, a site takes over only after `cfha sites confirm-off`; with true, a cut link leaves two primaries',
+    'false in a sites file; a global.yaml without witnesses needs the key for its first installation',
   ),
 });
 

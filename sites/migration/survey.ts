@@ -4,7 +4,7 @@ import { monotonicMs } from '../../lib/host/clock.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { exists, readText } from '../../lib/host/files/disk.ts';
 import { isProgramRunning } from '../../lib/host/processes/processes.ts';
-import { findSiteProblems } from '../commands/installation.ts';
+import { findSiteProblems, findUnwrittenTakeover } from '../commands/installation.ts';
 import {
   assignTopLevelVariables,
   parseSysconfig,
@@ -45,6 +45,7 @@ export async function surveySite(site: Site, cfha: string): Promise<Survey> {
     problems: [
       ...tangledCalls,
       ...(await findSiteProblems(site)),
+      ...findUnwrittenTakeover(site.spec),
       ...findStartConfProblems(site),
       ...findAccessProblems(site, facts),
       ...(await findVoterProblems(site, facts)),

@@ -23,6 +23,7 @@ function buildSitesFile({ pair, sites, witnesses, database, owner, clients }: Si
     second,
     witnesses: { secret: { file: 'witness.secret' }, hosts: splitWords(witnesses) },
     failover: { failures: 4, interval: 2, rejoin: true },
+    tls: { issue: 'internal' },
     packages: 'install',
     site_login: 'create',
     postgres: {

@@ -36,6 +36,7 @@ import { findOwnHost, type Site } from '../config/site.ts';
 import { rewindMarkFile, stateFolder } from '../paths.ts';
 import { takeSteps } from '../site/steps.ts';
 import { removeRewindMarks } from './rewind-mark.ts';
+import { megabyte } from '../../lib/units/size.ts';
 
 const dayMs = 86_400_000;
 const listingMs = 300_000;
@@ -143,7 +144,9 @@ export function nameKeptFolder(data: string, divergence: Divergence | undefined)
 export async function preserveWal(site: Site, divergence?: Divergence): Promise<string> {
   const { data } = site.spec.postgres;
   const { at, timeline, text } = divergence ?? { at: 0n, timeline: 0, text: '0/0' };
-  const { segmentBytes } = await readControlData(site, data);
+  // Without a divergence all segments are copied, so damaged data need no control file.
+  const { segmentBytes } =
+    divergence === undefined ? { segmentBytes: 16 * megabyte } : await readControlData(site, data);
   const folder = asServiceUser(site.user, () => nameKeptFolder(data, divergence));
   const first = buildSegmentName(timeline, at, segmentBytes);
   if (!asServiceUser(site.user, () => exists(folder))) createUserDirectory(folder, site.user);
@@ -152,7 +155,7 @@ export async function preserveWal(site: Site, divergence?: Divergence): Promise<
   const kept = asServiceUser(site.user, () => listDirectory(folder)).length;
   if (kept === 0)
     throw new OperationalError(
-      `${data}/pg_wal has no WAL after ${text}, so the WAL that a rewind would discard cannot be preserved: the data are unchanged. cfha sites rejoin --clone gives that WAL up`,
+      `${data}/pg_wal has no WAL after ${text}, so the WAL that a rewind would discard cannot be preserved: the data are unchanged. Move the data directory away, then run cfha sites rejoin`,
     );
   const list = await listCommits(site, divergence, segmentBytes);
   const discarded = summarizeKeptWal({ node: findOwnHost(site).host, folder, isSynchronous: false, list });

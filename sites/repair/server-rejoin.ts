@@ -58,7 +58,7 @@ export function expectRejoinNeedsNoConsent(evidence: DivergenceEvidence): void {
 export async function rejoinServer(site: Site, { clone, isUnattended = false }: RejoinRequest): Promise<0 | 1> {
   writePublicFile(rejoinMarkFile, '');
   await takeSteps([{ do: 'close gate', because: 'this site rejoins as a standby' }, { do: 'stop server' }], site);
-  const isReused = !clone && (await reuseData(site, isUnattended));
+  const isReused = await reuseOrPreserveData(site, clone, isUnattended);
   if (!isReused) await replaceDataWithBaseBackup(site);
   await takeStep({ do: 'start server' }, site).catch((error: unknown) => {
     if (isReused) site.log(['WARNING', 'If the data of this site are damaged, run cfha sites rejoin --clone']);
@@ -69,6 +69,23 @@ export async function rejoinServer(site: Site, { clone, isUnattended = false }: 
   // The archive may end before the oldest WAL of the primary.
   const mustClone = isReused && (await isNextWalGone(site, await gatherDivergenceEvidence(describeSiteServers(site))));
   return mustClone ? rejoinServer(site, { clone: true }) : 1;
+}
+
+async function reuseOrPreserveData(site: Site, clone: boolean, isUnattended: boolean): Promise<boolean> {
+  if (!clone) return reuseData(site, isUnattended);
+  await preserveOwnWal(site);
+  return false;
+}
+
+/** A clone is also the remedy for damaged data, so data that cannot be compared keep all the WAL that they have. */
+async function preserveOwnWal(site: Site): Promise<void> {
+  if (listOwnSegments(site).length === 0) return;
+  const evidence = await gatherDivergenceEvidence(describeSiteServers(site));
+  if (evidence.verdict === 'same history') return;
+  const at = evidence.verdict === 'diverged' ? parseLsn(evidence.fork) : undefined;
+  const isKnown = evidence.verdict === 'diverged' && at !== undefined;
+  const kept = await preserveWal(site, isKnown ? { at, timeline: evidence.timeline, text: evidence.fork } : undefined);
+  site.log(['INFO', `The WAL that only this site may have is preserved in ${kept}`]);
 }
 
 /**

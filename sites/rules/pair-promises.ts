@@ -1,5 +1,4 @@
-// The guarantees and the limits of a pair without witnesses. `cfha sites install` and `cfha sites status` print these
-// texts.
+// The guarantees and the limits of a pair without witnesses. `cfha sites status` prints these texts.
 
 export type PairPromises = { readonly promised: readonly string[]; readonly notPromised: readonly string[] };
 

@@ -17,7 +17,7 @@ export type PairAnswers = Readonly<ReturnType<typeof buildPairAnswers>>;
 
 /** `file`: as for `formatPairAdvice`. */
 export function buildPairAnswers(judgement: PairJudgement, file?: string) {
-  const { pair, code, notWritable, problems, warnings, verdicts } = judgement;
+  const { pair, exitCode: code, notWritable, problems, warnings, verdicts } = judgement;
   const ready = problems.length === 0 ? pair.standbys.map(({ here }) => here.host) : [];
   const [loss, discarded] = [judgeSiteLoss(pair), listLossesJson(pair)];
   return replaceUndefined({

@@ -23,7 +23,7 @@ export function summarizeSite(status: PairStatus, addresses: readonly string[]):
   const answers = buildPairAnswers(judgement);
   return {
     writable: writable === 'there, if its gate is open' || isInDoubt(judgement) ? null : writable !== 'nowhere',
-    isFailoverReady: code === 0,
+    isFailoverReady: code === 0 || todo === 'nothing',
     lossBytes: answers.loss_bytes,
     todo: todo === 'nothing' ? null : todo,
     problems: listSiteProblems(judgement),

@@ -10,6 +10,7 @@ import { pairConditions } from './conditions.ts';
 import type { Pair, PairFinding } from './pair.ts';
 import { addressToPair } from './remedies.ts';
 import type { SiteView } from './site-view.ts';
+import { listLossesJson } from '../../../status/report/losses.ts';
 
 export type PairJudgement = {
   readonly pair: Pair;
@@ -17,8 +18,10 @@ export type PairJudgement = {
   readonly notWritable: PairFinding | undefined;
   readonly problems: readonly PairFinding[];
   readonly warnings: readonly PairFinding[];
-  /** A warning does not change the exit code of a pair. */
+  /** The state of writes and takeover alone, for which cfha's own commands wait. */
   readonly code: StatusExitCode;
+  /** Also counts warnings, a pending failback, and a loss that nobody has confirmed. */
+  readonly exitCode: StatusExitCode;
   /** The finding whose remedy comes first. */
   readonly urgent: PairFinding | undefined;
 };
@@ -48,6 +51,12 @@ function judgeEffect(effect: Effect, pair: Pair): readonly Verdict<PairFinding>[
   );
 }
 
+const needsAttention = (pair: Pair, problems: readonly PairFinding[], warnings: readonly PairFinding[]): boolean =>
+  warnings.length + listLossesJson(pair).length > 0 || problems.some(({ code }) => code === 'FAILBACK_PENDING');
+
+const selectCode = (outage: PairFinding | undefined, all: readonly PairFinding[]): 0 | 3 | 4 =>
+  outage ? 4 : all.some(counts) ? 3 : 0;
+
 export function judgePair(pair: Pair): PairJudgement {
   const verdicts = (['writing', 'failover', 'loss', 'upkeep'] as const).flatMap((effect) => judgeEffect(effect, pair));
   const list = (...effects: readonly Effect[]) =>
@@ -60,7 +69,7 @@ export function judgePair(pair: Pair): PairJudgement {
   const causes = outage?.isAboutRoles === true ? problems.filter((one) => isCauseOfOutage(one, outage, pair)) : [];
   const all = [...causes, ...obstacles.filter(isOutage), ...sortByWeight([...problems, ...obstacles]), ...warnings];
   const urgent = all.find((one) => counts(one) && one.todo) ?? all.find((one) => counts(one) || one.todo);
-  const degraded = all.some(counts) ? 3 : 0;
+  const code = selectCode(outage, all);
   return {
     pair,
     verdicts,
@@ -68,7 +77,8 @@ export function judgePair(pair: Pair): PairJudgement {
     problems,
     warnings,
     urgent,
-    code: outage ? 4 : degraded,
+    code,
+    exitCode: code === 0 && needsAttention(pair, problems, warnings) ? 3 : code,
   };
 }
 

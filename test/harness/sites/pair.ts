@@ -6,6 +6,7 @@ import { createWitnessSecret } from '../../../sites/lease/voter-keys.ts';
 import { addressOf, nodeFiles } from '../testbed/layout.ts';
 import type { Outcome, RunOptions, Testbed } from '../testbed/testbed.ts';
 import { untilFits } from '../waiting.ts';
+import { healthHbaLine, healthRoleSql } from '../../../lib/postgres/server/health-role.ts';
 
 export const built = join(import.meta.dirname, '../../../dist/cfha');
 export const sites = ['db1', 'db2'] as const;
@@ -68,7 +69,7 @@ export function configText({ guarded, interval }: Options): string {
     second: site('db2'),
     database: { name: 'vmdb_production', user: 'cloudforms', passfile: '/var/lib/postgresql/.pgpass' },
     postgres: { programs: `/usr/lib/postgresql/${version}/bin`, data, service },
-    failover: { failures: 2, interval },
+    failover: { failures: 2, interval, ...(guarded ? {} : { automatic: true }) },
     archive: { write: '/var/lib/postgresql/archive', read: '/var/lib/postgresql/archive-of-other' },
     ssh: { user: 'root' },
     ...(guarded ? { witnesses: { secret: { file: 'witness.secret' }, hosts: witnesses.map(addressOf) } } : {}),
@@ -112,7 +113,8 @@ create role replicator login replication password '${passwords.replicator}';
 grant pg_checkpoint to replicator;
 grant execute on function pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean), pg_read_binary_file(text),
   pg_read_binary_file(text, bigint, bigint, boolean) to replicator;
-create database vmdb_production owner cloudforms;`;
+create database vmdb_production owner cloudforms;
+${healthRoleSql}`;
 
 async function makeServer(pair: Pair, node: SiteNode): Promise<void> {
   const conf = `/etc/postgresql/${version}/main`;
@@ -141,7 +143,8 @@ archive_command = 'cfha global archive-wal %p %f'
   });
   await pair.sh(
     node,
-    `printf 'host all,replication all 10.77.0.0/24 scram-sha-256\\nhost all all 10.99.0.0/16 scram-sha-256\\n' >> ${conf}/pg_hba.conf
+    `sed -i '1i ${healthHbaLine}' ${conf}/pg_hba.conf
+     printf 'host all,replication all 10.77.0.0/24 scram-sha-256\\nhost all all 10.99.0.0/16 scram-sha-256\\n' >> ${conf}/pg_hba.conf
      printf '%s\\n' '*:*:*:cloudforms:${passwords.cloudforms}' '*:*:*:replicator:${passwords.replicator}' > /var/lib/postgresql/.pgpass
      chown postgres:postgres /var/lib/postgresql/.pgpass
      chmod 600 /var/lib/postgresql/.pgpass`,
@@ -168,7 +171,7 @@ export async function setUp(pair: Pair): Promise<void> {
   );
   for (const node of sites) pair.say((await pair.sh(node, 'cfha global install')).split('\n')[0] ?? '');
   await pair.sh('db2', 'pgsql-standby-initialize', { timeoutMs: 120_000 });
-  for (const node of sites) await pair.sh(node, 'cfha serve --install');
+  for (const node of sites) await pair.sh(node, 'cfha serve --install --allow 10.0.0.0/8');
   await setUpTrafficManager(pair);
   await untilServing(pair, 'db1');
 }

@@ -9,7 +9,7 @@ export async function cfha(pair: Pair, node: SiteNode, ...args: readonly string[
 
 /** The first site becomes a standby, and then the primary again. */
 export async function failBack(pair: Pair): Promise<void> {
-  pair.say(await cfha(pair, 'db1', 'rejoin --yes'));
+  pair.say(await cfha(pair, 'db1', 'rejoin --accept-loss --yes'));
   await untilStandby(pair, 'db1');
   await backToFirst(pair);
 }

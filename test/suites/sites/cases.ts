@@ -117,7 +117,7 @@ export const cases: readonly Case[] = [
       const log = await pair.sh('db2', 'cat /var/log/cfha-global.log');
       expect(log.includes('ERROR: The local database was promoted outside cfha'), 'the log says why it stopped');
       await staysWhile('the first site continues to serve', serves(pair, 'db1'), () => sleep(8000));
-      pair.say(await cfha(pair, 'db2', 'rejoin --yes'));
+      pair.say(await cfha(pair, 'db2', 'rejoin --accept-loss --yes'));
       await untilStandby(pair, 'db2');
     },
   },
@@ -186,7 +186,7 @@ export const cases: readonly Case[] = [
     play: async (pair) => {
       await stopServer(pair, 'db1');
       await untilServing(pair, 'db2');
-      pair.say(await cfha(pair, 'db1', 'rejoin --yes'));
+      pair.say(await cfha(pair, 'db1', 'rejoin --accept-loss --yes'));
       await untilStandby(pair, 'db1');
       await pair.testbed.power('off', 'db2');
       await waitUntil(
@@ -204,7 +204,7 @@ export const cases: readonly Case[] = [
       await pair.testbed.power('on', 'db2');
       await untilBootCheckRefuses(pair, 'db2');
       await serverStopped(pair, 'db2');
-      pair.say(await cfha(pair, 'db2', 'rejoin --yes'));
+      pair.say(await cfha(pair, 'db2', 'rejoin --accept-loss --yes'));
       await untilStandby(pair, 'db2');
     },
   },

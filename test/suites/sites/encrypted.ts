@@ -57,7 +57,7 @@ export const encrypted: Case = {
   manualSteps: 'rejoin, switchover twice',
   play: async (pair) => {
     await demandTls(pair);
-    pair.say(await cfha(pair, 'db2', 'rejoin --clone --yes'));
+    pair.say(await cfha(pair, 'db2', 'rejoin --clone --accept-loss --yes'));
     await untilStandby(pair, 'db2');
     await thereAndBack(pair);
     const conninfo = await pair.sh(

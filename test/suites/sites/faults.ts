@@ -60,7 +60,7 @@ export const faults: readonly Case[] = [
       await refused('db2', 'pgsql-standby-initialize', 'The local database is still running.');
       await isRefused(pair, {
         node: 'db1',
-        call: 'cfha global rejoin --yes',
+        call: 'cfha global rejoin --accept-loss --yes',
         code: 2,
         says: 'db2 is a standby, so there is no primary to follow',
       });
@@ -241,7 +241,7 @@ export const faults: readonly Case[] = [
       const behind = (await kept())?.bytes ?? '0';
       expect(Number(behind) > 300_000_000, `${behind} bytes are kept`);
       expect((await sql(`select count(*) from pg_ls_waldir() where name = '${fork}'`)) === '1', `${fork} is kept`);
-      const said = await cfha(pair, 'db1', 'rejoin --yes');
+      const said = await cfha(pair, 'db1', 'rejoin --accept-loss --yes');
       pair.say(said);
       expect(said.includes('Rewinding to') && !said.includes('Taking a base backup'), 'it is rewound, not copied');
       await untilStandby(pair, 'db1');
@@ -364,7 +364,7 @@ export const large: Case = {
 
 async function failBackTimed(pair: Pair, began: number): Promise<void> {
   const after = (): string => `${((performance.now() - began) / 1000).toFixed(1)} s`;
-  pair.say(await pair.sh('db1', 'cfha global rejoin --yes 2>&1', { timeoutMs: 600_000 }));
+  pair.say(await pair.sh('db1', 'cfha global rejoin --accept-loss --yes 2>&1', { timeoutMs: 600_000 }));
   pair.say(`   rejoined after ${after()}`);
   await backToFirst(pair);
   pair.say(`   back after ${after()}`);

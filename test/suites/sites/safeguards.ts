@@ -157,7 +157,7 @@ const lastSurvivor: Case = {
     await untilServing(pair, 'db1');
     await pair.testbed.power('on', 'db2');
     await untilBootCheckRefuses(pair, 'db2');
-    pair.say(await cfha(pair, 'db2', 'rejoin --yes'));
+    pair.say(await cfha(pair, 'db2', 'rejoin --accept-loss --yes'));
     await untilStandby(pair, 'db2');
   },
 };

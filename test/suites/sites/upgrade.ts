@@ -16,7 +16,7 @@ async function upgradeHost(pair: Pair, node: string): Promise<void> {
   const isSite = sites.some((site) => site === node);
   const before = await pair.sh(node, 'cfha --version');
   placeExecutable(pair, node, built);
-  await pair.sh(node, isSite ? 'cfha sites install; cfha serve --install' : 'cfha sites install');
+  await pair.sh(node, isSite ? 'cfha sites install; cfha serve --install --allow 10.0.0.0/8' : 'cfha sites install');
   pair.say(`   ${node}: from ${before.trim()} to ${(await pair.sh(node, 'cfha --version')).trim()}`);
   await untilHealthy(pair);
   await pair.sh(node, `! ls -l /proc/[0-9]*/exe 2>/dev/null | grep '/usr/sbin/cfha (deleted)'`);

@@ -106,7 +106,7 @@ const withWitnesses: Case = {
     await confirmOff(pair, 'db1', 'db2');
     await pair.testbed.power('on', 'db2');
     await untilBootCheckRefuses(pair, 'db2');
-    pair.say(await cfha(pair, 'db2', 'rejoin --yes'));
+    pair.say(await cfha(pair, 'db2', 'rejoin --accept-loss --yes'));
     await untilStandby(pair, 'db2');
   },
 };

@@ -34,7 +34,7 @@ export async function buildPair(testbed: Testbed): Promise<Pair> {
   await dataDiskOf(testbed, 'db1').create(20_000);
   for (const node of sites) await pair.sh(node, `install -d -o postgres -g postgres -m 700 ${mirror}`);
   await lookEvery(pair, pair.options.interval);
-  for (const node of sites) await pair.sh(node, 'cfha serve --install');
+  for (const node of sites) await pair.sh(node, 'cfha serve --install --allow 10.0.0.0/8');
   await trust(pair, [gtm]);
   await setUpTrafficManager(pair);
   return pair;

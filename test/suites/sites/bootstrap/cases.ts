@@ -28,6 +28,7 @@ import {
   writeSitesFile,
   type Keys,
 } from './stage.ts';
+import { defaultsCases } from './defaults.ts';
 
 const archive = { write: '/srv/wal-archive', read: '/srv/wal-archive-of-other' };
 const witnesses = { secret: { file: 'witness.secret' }, hosts: [addressOf(gtm)] };
@@ -77,7 +78,7 @@ async function keepSecondAsPrimary(pair: Pair): Promise<void> {
   await pair.testbed.power('on', 'db1');
   await expectRun(pair, { code: 1, says: 'run cfha sites rejoin on db1' });
   expect((await statusOf(pair, 'db1'))?.here.server === 'stopped', 'the former primary stays stopped');
-  pair.say(await cfha(pair, 'db1', 'rejoin --yes'));
+  pair.say(await cfha(pair, 'db1', 'rejoin --accept-loss --yes'));
   await untilStandby(pair, 'db1');
   const postgres = { settings: { work_mem: '12MB' }, roles: [{ name: 'reporting', login: false }] };
   writeSitesFile(pair, { ...guarded, postgres, failover: { failures: 4, interval: 5 } });
@@ -105,7 +106,7 @@ async function takeOverDebianInstance(pair: Pair, keys: Keys): Promise<void> {
     { timeoutMs: 300_000 },
   );
   writeSitesFile(pair, keys);
-  await expectRun(pair, { code: 0, says: 'WITHOUT WITNESSES' });
+  await expectRun(pair, { code: 0, says: 'db1 is the primary' });
   expect((await ask(pair, 'db2', 'table kept')) === '42', 'the standby has the data of the former instance');
   const conninfo = await ask(pair, 'db2', 'select conninfo from pg_stat_wal_receiver');
   expect(conninfo.includes('sslmode=verify-full'), `the standby verifies the primary: ${conninfo}`);
@@ -150,6 +151,7 @@ async function hideData(pair: Pair): Promise<void> {
 }
 
 export const bootstrapCases: readonly Case<Testbed>[] = [
+  ...defaultsCases,
   {
     name: 'bootstrap: bare hosts become a pair despite three kills, which survives the loss of its first site',
     level: 'full',
@@ -189,7 +191,7 @@ export const bootstrapCases: readonly Case<Testbed>[] = [
       await expectRun(pair, { code: 0, says: 'db1 is the primary, db2 streams from it' });
       await takeOverUnderClient(pair);
       await pair.testbed.power('on', 'db1');
-      pair.say(await cfha(pair, 'db1', 'rejoin --yes'));
+      pair.say(await cfha(pair, 'db1', 'rejoin --accept-loss --yes'));
       await untilStandby(pair, 'db1');
     },
   },

@@ -48,7 +48,8 @@ export function writeSitesFile(pair: Pair, { postgres, ...keys }: Keys): void {
     first: { host: 'db1', address: addressOf('db1') },
     second: { host: 'db2', address: addressOf('db2') },
     ssh: { identity: pair.testbed.layout.key },
-    failover: { failures: 3, interval: pair.options.interval },
+    failover: { failures: 3, interval: pair.options.interval, automatic: true },
+    tls: 'none',
     postgres: {
       replication: { user: 'replicator', password: { file: 'replicator.password' } },
       database: { name: 'vmdb_production', owner: 'cloudforms', password: { file: 'cloudforms.password' } },
@@ -116,4 +117,42 @@ export async function ask(pair: Pair, node: string, sql: string): Promise<string
   const { code, stdout, stderr } = await pair.on(node, argv);
   expect(code === 0, `${node}: ${sql}: ${stderr}`);
   return stdout.trim();
+}
+
+/** `line`: the arguments for a shell, in the folder of sites.yaml. */
+export async function expectCall(
+  pair: Pair,
+  line: string,
+  { code = 0, says = '', cfha = built } = {},
+): Promise<string> {
+  const argv = ['env', '-C', pair.testbed.layout.dir, 'sh', '-c', `exec "$0" ${line} 2>&1`, cfha];
+  const found = await pair.on('admin', argv, { timeoutMs: 1_200_000 });
+  pair.say(`$ cfha ${line}\n${found.stdout}`);
+  expect(
+    found.code === code && found.stdout.includes(says),
+    `${line}: exit code ${found.code}; expected ${code} and "${says}"`,
+  );
+  return found.stdout;
+}
+
+/** psql ends with its session, and connects no second time. */
+export async function underOneSession(pair: Pair, work: () => Promise<unknown>): Promise<void> {
+  await ask(
+    pair,
+    'db1',
+    'create table if not exists beats (at timestamptz default now()); grant all on beats to cloudforms',
+  );
+  const stop = join(pair.testbed.layout.dir, `stop-session-${Date.now()}`);
+  const script = `until [ -e "$1" ]; do echo 'insert into beats default values;'; sleep 0.1; done |
+    PGPASSWORD=$(cat "$2") psql -Xq -v ON_ERROR_STOP=1 -h "$3" -U cloudforms vmdb_production`;
+  const session = pair.on('admin', ['sh', '-c', script, 'session', stop, pair.passwordFile, addressOf('db1')], {
+    timeoutMs: 1_200_000,
+  });
+  await work().finally(() => pair.on('admin', ['touch', stop]));
+  const { code, stderr } = await session;
+  expect(code === 0, `the session has ended: ${stderr}`);
+  const gaps = 'select at - lag(at) over (order by at) as gap from beats';
+  pair.say(
+    `rows and longest gap of the session: ${await ask(pair, 'db1', `select count(*), max(gap) from (${gaps}) g`)}`,
+  );
 }

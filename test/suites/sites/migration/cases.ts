@@ -214,7 +214,7 @@ export const migrations: readonly Case[] = [
       for (const node of sites) await cfha(pair, node, 'install');
       await pair.sh('db1', `systemctl start ${service}`);
       await untilServing(pair, 'db1');
-      await cfha(pair, 'db2', 'rejoin --yes');
+      await cfha(pair, 'db2', 'rejoin --accept-loss --yes');
       await untilStandby(pair, 'db2');
     },
   },

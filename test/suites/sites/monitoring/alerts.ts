@@ -146,7 +146,7 @@ export const endpointCases: readonly Case[] = [
         'ls /run/cfha-site-status; systemctl list-unit-files --no-legend "cfha-s*" || true',
       );
       expect(left.trim() === '', `left is ${left}`);
-      pair.say(await pair.sh('db2', 'cfha serve --install'));
+      pair.say(await pair.sh('db2', 'cfha serve --install --allow 10.0.0.0/8'));
       await untilEndpointsReport(pair, 0, '"primary":"db1"');
     },
   },

@@ -119,7 +119,7 @@ export const statusCases: readonly Case[] = [
         serving.join() === 'db2' && todo.join().includes('on db1: cfha sites rejoin on db1.'),
         `to do: ${todo.join()}`,
       );
-      pair.say(await cfha(pair, 'db1', 'rejoin --yes'));
+      pair.say(await cfha(pair, 'db1', 'rejoin --accept-loss --yes'));
       await untilStandby(pair, 'db1');
       await backToFirst(pair);
       await untilReported(pair, 0, []);

@@ -72,7 +72,7 @@ export async function settle(pair: Pair): Promise<void> {
     here: { server: string; gate: string };
   };
   if (status.here.server === 'primary' && status.here.gate === 'open') return;
-  await cfha(pair, 'db1', 'rejoin --yes');
+  await cfha(pair, 'db1', 'rejoin --accept-loss --yes');
   await waitUntil(
     'switchover',
     () =>

@@ -59,7 +59,7 @@ async function followAgain(pair: Pair, node: string): Promise<void> {
   const follows = async () => (await readStatus(pair, node))?.code === 0;
   if (await waitUntil('', follows, 30).catch(() => false)) return;
   const { todo = '' } = (await readStatus(pair, node)) ?? {};
-  if (todo.startsWith('cfha sites rejoin')) await run(pair, node, 'sites rejoin --yes');
+  if (todo.startsWith('cfha sites rejoin')) await run(pair, node, 'sites rejoin --accept-loss --yes');
 }
 
 /** The primary of the serving region loses its power. The other site stays a standby, and the epoch stays the same. */
@@ -116,7 +116,7 @@ async function refuseCommandsOfPrimaries(pair: Pair): Promise<void> {
 
 async function switchBack(pair: Pair): Promise<void> {
   await tell(pair, { name: 'the first site rejoins, and takes over again', lossless: true }, async () => {
-    await run(pair, 'db1', 'sites rejoin --yes');
+    await run(pair, 'db1', 'sites rejoin --accept-loss --yes');
     await untilHealthy(pair);
     await refuseCommandsOfPrimaries(pair);
     await run(pair, 'db4', 'sites switchover --yes');
@@ -176,7 +176,7 @@ async function refuseCommandsOfServers(pair: Pair): Promise<void> {
   const refusals = [
     ['sites switchover --yes', 'Within the region, use cfha switchover'],
     ['sites failover --yes --accept-loss', 'Within the region, use cfha switchover'],
-    ['sites rejoin --yes', 'db2 is a standby'],
+    ['sites rejoin --accept-loss --yes', 'db2 is a standby'],
     ['sites primary-initialize', 'does not work on a region'],
     ['sites verify --static', 'a site is a region'],
   ] as const;
@@ -212,7 +212,7 @@ export const regionCases: readonly Case<Testbed>[] = [
     play: async (testbed) => {
       const pair = await buildPair(testbed, 'server');
       await untilServing(pair, firstNodes);
-      await run(pair, 'db2', 'sites rejoin --clone --yes');
+      await run(pair, 'db2', 'sites rejoin --clone --accept-loss --yes');
       await untilHealthy(pair);
       await refuseCommandsOfServers(pair);
       await failOverLocally(pair, firstNodes, 'db2');
@@ -233,12 +233,12 @@ export const regionCases: readonly Case<Testbed>[] = [
     play: async (testbed) => {
       const pair = await buildPair(testbed, 'region');
       await untilServing(pair, firstNodes);
-      await run(pair, 'db2', 'sites rejoin --yes');
+      await run(pair, 'db2', 'sites rejoin --accept-loss --yes');
       await untilHealthy(pair);
       await failOverLocally(pair, firstNodes, 'db2');
       await loseFirstSite(pair, 15);
       await returnFirstSite(pair);
-      await run(pair, 'db1', 'sites rejoin --yes');
+      await run(pair, 'db1', 'sites rejoin --accept-loss --yes');
       await failOverLocally(pair, listSecondNodes(pair), 'db1');
       await untilNoDrift(pair, 'dc2');
       await switchBack(pair);

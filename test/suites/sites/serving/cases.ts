@@ -50,7 +50,7 @@ const restarts: Case = {
     await untilLogged(pair, 'db1', 'The gate is closed: .*stopped');
     await untilServing(pair, 'db1');
     await serverStopped(pair, 'db2');
-    const said = await cfha(pair, 'db2', 'rejoin --yes');
+    const said = await cfha(pair, 'db2', 'rejoin --accept-loss --yes');
     expect(!/Rewinding|Taking a base backup/.test(said), `a start was not enough:\n${said}`);
   },
 };
@@ -68,7 +68,7 @@ const removedWal: Case = {
     await untilSucceeds(pair, 'db1', `${recycle}; test ! -e ${data}/pg_wal/${needed}`);
     for (const name of limits) await ask(pair, 'db1', `alter system reset ${name}`);
     await ask(pair, 'db1', 'select pg_reload_conf()');
-    const said = await cfha(pair, 'db2', 'rejoin --yes');
+    const said = await cfha(pair, 'db2', 'rejoin --accept-loss --yes');
     expect(said.includes('Taking a base backup'), said);
   },
 };

@@ -36,7 +36,7 @@ async function untilSucceeds(pair: Pair, node: string, script: string): Promise<
 const untilStopped = (pair: Pair, node: SiteNode) => untilSucceeds(pair, node, `test ! -e ${data}/postmaster.pid`);
 
 async function rewind(pair: Pair, node: SiteNode): Promise<void> {
-  const kept = /Rewinding to .* is preserved in (\S+)/.exec(await run(pair, node, 'rejoin --yes'))?.[1];
+  const kept = /Rewinding to .* is preserved in (\S+)/.exec(await run(pair, node, 'rejoin --accept-loss --yes'))?.[1];
   expect(kept !== undefined, `${node} was not rewound`);
   await pair.sh(node, `ls ${kept}/0*`);
 }
@@ -181,7 +181,7 @@ const clone: Step<Pair> = {
   name: 'rejoin --clone replaces the diverged data of the second site',
   covers: ['sites rejoin --clone'],
   play: async (pair) => {
-    const printed = await run(pair, 'db2', 'rejoin --clone --yes');
+    const printed = await run(pair, 'db2', 'rejoin --clone --accept-loss --yes');
     expect(printed.includes('Taking a base backup'), 'db2 was not cloned');
     await pair.sh('db2', `test ! -e ${data}.cfpgsql-old; test ! -e ${data}.cfpgsql-copying`);
     await expectPrimary(pair, 'db1');
@@ -215,7 +215,7 @@ const confirmOff: Step<Pair> = {
     await addRow(pair, 'db1');
     await pair.testbed.power('on', 'db2');
     await untilBootCheckRefuses(pair, 'db2');
-    await run(pair, 'db2', 'rejoin --yes');
+    await run(pair, 'db2', 'rejoin --accept-loss --yes');
     await expectPrimary(pair, 'db1');
   },
 };

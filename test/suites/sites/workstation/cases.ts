@@ -7,7 +7,7 @@ import type { Case } from '../../../harness/suite/case.ts';
 import { addressOf } from '../../../harness/testbed/layout.ts';
 import type { Testbed } from '../../../harness/testbed/testbed.ts';
 import { expect, staysWhile, waitUntil } from '../../../harness/waiting.ts';
-import { ask, bootBareHosts, expectRun, writeSitesFile } from '../bootstrap/stage.ts';
+import { ask, bootBareHosts, expectCall, expectRun, underOneSession, writeSitesFile } from '../bootstrap/stage.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { buildCommit } from './earlier-build.ts';
 
@@ -20,17 +20,6 @@ const keys = {
   failover: { failures: 4, interval: 2 },
 };
 
-/** `line`: the arguments for a shell, in the folder of sites.yaml. */
-async function expectCall(pair: Pair, line: string, { code = 0, says = '', cfha = built } = {}): Promise<void> {
-  const argv = ['env', '-C', pair.testbed.layout.dir, 'sh', '-c', `exec "$0" ${line} 2>&1`, cfha];
-  const found = await pair.on('admin', argv, { timeoutMs: 1_200_000 });
-  pair.say(`$ cfha ${line}\n${found.stdout}`);
-  expect(
-    found.code === code && found.stdout.includes(says),
-    `${line}: exit code ${found.code}; expected ${code} and "${says}"`,
-  );
-}
-
 async function untilHealthy(pair: Pair): Promise<void> {
   const argv = [built, 'status', join(pair.testbed.layout.dir, 'sites.yaml'), '--json'];
   const isReady = async () =>
@@ -42,24 +31,6 @@ async function expectWatchedStatus(pair: Pair): Promise<void> {
   const watch = `stty cols 120 rows 40; TERM=xterm ${built} status ${pair.testbed.layout.dir}/sites.yaml --watch`;
   const { stdout } = await pair.on('admin', ['sh', '-c', '(sleep 20; echo q) | script -qc "$0" /dev/null', watch]);
   expect(stdout.includes('db2'), `the screen lacks the standby: ${stdout}`);
-}
-
-/** psql ends with its session, and connects no second time. */
-async function underOneSession(pair: Pair, work: () => Promise<void>): Promise<void> {
-  await ask(pair, 'db1', 'create table beats (at timestamptz default now()); grant all on beats to cloudforms');
-  const stop = join(pair.testbed.layout.dir, 'stop-session');
-  const script = `until [ -e "$1" ]; do echo 'insert into beats default values;'; sleep 0.1; done |
-    PGPASSWORD=$(cat "$2") psql -Xq -v ON_ERROR_STOP=1 -h "$3" -U cloudforms vmdb_production`;
-  const session = pair.on('admin', ['sh', '-c', script, 'session', stop, pair.passwordFile, addressOf('db1')], {
-    timeoutMs: 1_200_000,
-  });
-  await work().finally(() => pair.on('admin', ['touch', stop]));
-  const { code, stderr } = await session;
-  expect(code === 0, `the session has ended: ${stderr}`);
-  const gaps = 'select at - lag(at) over (order by at) as gap from beats';
-  pair.say(
-    `rows and longest gap of the session: ${await ask(pair, 'db1', `select count(*), max(gap) from (${gaps}) g`)}`,
-  );
 }
 
 async function upgradeAndTakeOver(testbed: Testbed): Promise<void> {
@@ -104,7 +75,7 @@ async function pauseAndFailOver(pair: Pair): Promise<void> {
   await expectCall(pair, 'failover sites.yaml --to db2', { code: 2, says: 'add --yes' });
   await expectCall(pair, 'failover sites.yaml --to db2 --yes');
   await expectCall(pair, 'resume sites.yaml --yes --json', { says: 'has ended' });
-  await expectCall(pair, 'rejoin sites.yaml db1 --yes --json', { says: '"event":"end"' });
+  await expectCall(pair, 'rejoin sites.yaml db1 --accept-loss --yes --json', { says: '"event":"end"' });
   await expectCall(pair, 'switchover sites.yaml --yes --wait-for-transactions 1min', { says: 'db1 is the primary' });
   await expectCall(pair, 'switchover sites.yaml --to db1 --yes', { says: 'nothing was done' });
 }

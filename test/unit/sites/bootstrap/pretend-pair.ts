@@ -63,6 +63,7 @@ const bareHost: Member = {
   status: undefined,
   followedEpoch: undefined,
   startsAsStandby: false,
+  streamsUnverified: false,
   canArchive: false,
   loginKey: undefined,
   authorizedKeys: [],
