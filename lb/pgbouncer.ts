@@ -39,9 +39,14 @@ function listAdminLines({ poolers }: LoadBalancerRegion): readonly string[] {
 function listTlsLines({ sslmode }: LoadBalancerRegion): readonly string[] {
   if (sslmode === undefined) return [];
   return [
-    '; Copy the certificate of the region’s CA to this file. To encrypt the clients’ side too, set client_tls_sslmode.',
+    '; Copy the certificate of the region’s CA to this file.',
     'server_tls_ca_file = /etc/pgbouncer/ca.crt',
     `server_tls_sslmode = ${sslmode}`,
+    '; The pooler’s own certificate and key, which its user must be able to read. Without a CA of your own:',
+    '; openssl req -x509 -newkey rsa:3072 -nodes -days 825 -subj /CN=pgbouncer -keyout pgbouncer.key -out pgbouncer.crt',
+    'client_tls_cert_file = /etc/pgbouncer/pgbouncer.crt',
+    'client_tls_key_file = /etc/pgbouncer/pgbouncer.key',
+    'client_tls_sslmode = require',
   ];
 }
 

@@ -8,8 +8,7 @@ import { becomeUser, findUser, getOwnIdentity } from '../lib/host/identity.ts';
 import { waitForStopSignal } from '../lib/host/processes/signals.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import { parseAllowedNetworks } from './connection-budget.ts';
-import { healthHbaLine, healthRole, testWriteFunction } from '../lib/postgres/server/health-role.ts';
-import { query } from '../lib/postgres/client/session.ts';
+import { healthRole } from '../lib/postgres/server/health-role.ts';
 import { createHealthServer } from './server.ts';
 import { statusUnitFile, statusUnitName } from './systemd-unit.ts';
 import { readOwnSiteRecord } from './site-recorder.ts';
@@ -23,13 +22,10 @@ export type ServeOptions = TlsFiles & {
   readonly port: number;
   readonly socket: string;
   readonly serverPort: number;
-  /**
-   * The database user. If it is empty, the endpoint uses the unprivileged role cfha_health, or postgres if PostgreSQL
-   * rejects that role.
-   */
+  /** The system user and the role; empty for the unprivileged cfha_health. */
   readonly user: string;
   readonly database: string;
-  /** The networks whose requests are answered, separated by commas; empty to answer every address. */
+  /** The networks whose requests are answered, separated by commas; empty to answer every address, but only the health paths. */
   readonly allow: string;
 };
 
@@ -55,7 +51,7 @@ export function findInvalidOption({ port, serverPort, allow, socket, ...files }:
  * clients. Exit code 0: ended by a signal; 1: the port cannot be opened; 2: the user or a certificate is invalid.
  */
 export async function serveCommand(options: ServeOptions, isGateOpen: () => boolean, output: Output): Promise<number> {
-  const name = await chooseHealthUser(options, output);
+  const name = options.user || healthRole;
   const user = await findUser(name, createSpawnExec());
   if (user === undefined || !becomeUser(user)) {
     output.err(
@@ -123,38 +119,13 @@ function buildMissingRecordProblem() {
 
 type UserAndGroupIds = { readonly uid: number; readonly gid: number };
 
-function buildConnectionTarget(
+export function buildConnectionTarget(
   user: string,
   as: UserAndGroupIds,
   { socket: host, serverPort: port, database }: ServeOptions,
 ) {
   return { host, port, database, user, as, owner: user !== healthRole, application: 'cfha serve' };
 }
-
-/**
- * Returns the user that runs the endpoint: `--user`, or else cfha_health. If cfha_health cannot connect, prints why and
- * returns postgres.
- */
-export async function chooseHealthUser(options: ServeOptions, { err }: Output): Promise<string> {
-  if (options.user !== '') return options.user;
-  const user = await findUser(healthRole, createSpawnExec());
-  const because = user === undefined ? `there is no user ${healthRole}` : await findHealthRoleProblem(user, options);
-  if (because === undefined) return healthRole;
-  err(
-    `cfha serve: HEALTH_ROLE: the service connects as postgres, a superuser, because ${healthRole} cannot connect (${because}). To set up that role, run cfha apply REGION. Or run cfha serve --sql | psql -d postgres on the primary, and add "${healthHbaLine}" to each pg_hba.conf. Then run cfha serve --install\n`,
-  );
-  return 'postgres';
-}
-
-/** Returns why the role cfha_health cannot be used; undefined if it can. */
-async function findHealthRoleProblem(user: UserAndGroupIds, options: ServeOptions): Promise<string | undefined> {
-  const target = { ...buildConnectionTarget(healthRole, user, options), timeoutMs: 3000 };
-  const [answer] = await query(target, (rows) => (rows.length === 0 ? testWritePrivilegeSql : undefined));
-  if (answer !== undefined && 'failure' in answer) return answer.failure.message;
-  return answer?.rows[0]?.['ready'] === true ? undefined : `the role is not allowed to call ${testWriteFunction}`;
-}
-
-const testWritePrivilegeSql = `select coalesce(has_function_privilege(to_regprocedure('${testWriteFunction}'), 'execute'), false) as ready`;
 
 /** Starts to listen. Returns the error message if the port cannot be opened; otherwise undefined. */
 function listenOnPort(server: Server, { address, port }: ServeOptions): Promise<string | undefined> {

@@ -13,11 +13,14 @@ import type { SystemFile } from '../lib/host/system-files/readers.ts';
 import type { Output } from '../lib/host/terminal.ts';
 import { deliveryFailureFile, monitoringFile, statusRecordFile } from '../lib/pacemaker/status-record.ts';
 import { siteOutbox, siteRecordFile } from '../lib/pair/site-record.ts';
-import { healthRole } from '../lib/postgres/server/health-role.ts';
-import { chooseHealthUser, printTlsProblem, type ServeOptions } from './command.ts';
+import { healthHbaLine, healthRole, testWriteFunction } from '../lib/postgres/server/health-role.ts';
+import { buildConnectionTarget, printTlsProblem, type ServeOptions } from './command.ts';
 import { buildSiteStatusUnit, siteStatusUnitFile } from './site-recorder.ts';
 import { buildServeUnit, buildStatusUnit, serveUnitFile, statusUnitFile } from './systemd-unit.ts';
 import { listTlsOptions, readTlsIdentity, type TlsFiles } from './tls-files.ts';
+import { runChecked } from '../lib/host/processes/checked.ts';
+import type { SessionFailure } from '../lib/postgres/client/failure.ts';
+import { query } from '../lib/postgres/client/session.ts';
 
 /**
  * `isSite`: true if this host is one side of a pair of sites (`cfha sites`), which gets the unit
@@ -35,10 +38,10 @@ export async function proposeInstallation(options: InstallOptions, output: Outpu
   if (executable === undefined || getOwnIdentity().uid !== 0)
     return { refused: '--install needs root and the installed executable', todo: 'sudo cfha serve --install' };
   const lacksUser = options.user === '' && (await findUser(healthRole, exec)) === undefined;
-  const planned = lacksUser ? healthRole : await chooseHealthUser(options, output);
-  const refused = await findTlsProblem(options, planned);
-  if (refused !== undefined) return { refused, todo: `specify PEM files that the user ${planned} can read` };
-  const paths = buildUnitFiles(executable, { ...options, user: planned }).map(({ path }) => path);
+  const user = options.user || healthRole;
+  const refusal = await findRefusal(user, options, lacksUser);
+  if (refusal !== undefined) return refusal;
+  const paths = buildUnitFiles(executable, { ...options, user }).map(({ path }) => path);
   const units = paths.map((path) => basename(path));
   return {
     plan: [
@@ -47,9 +50,12 @@ export async function proposeInstallation(options: InstallOptions, output: Outpu
       `enable and restart ${units.join(' and ')}; the endpoint listens on port ${options.port}`,
     ],
     run: async (report) => {
-      // If useradd fails, `chooseHealthUser` reports the missing user and falls back to postgres.
-      if (lacksUser) await exec({ argv: ['useradd', ...newUserOptions, healthRole], timeoutMs: 30_000 });
-      const user = lacksUser ? await chooseHealthUser(options, output) : planned;
+      if (lacksUser) await runChecked(exec, ['useradd', ...newUserOptions, healthRole]);
+      const lacking = lacksUser ? await findRoleProblem(user, options) : undefined;
+      if (lacking !== undefined) {
+        output.err(`cfha: ${lacking}\nOnly the system user was created. To do: ${roleRemedy}\n`);
+        return 2;
+      }
       const problem = await findTlsProblem(options, user);
       if (problem !== undefined) return printTlsProblem(problem, user, output);
       const files = buildUnitFiles(executable, { ...options, user });
@@ -63,6 +69,41 @@ export async function proposeInstallation(options: InstallOptions, output: Outpu
       return 0;
     },
   };
+}
+
+async function findRefusal(user: string, options: ServeOptions, lacksUser: boolean): Promise<Proposal | undefined> {
+  const unfit = lacksUser ? undefined : await findRoleProblem(user, options);
+  if (unfit !== undefined) return { refused: unfit, todo: roleRemedy };
+  const refused = await findTlsProblem(options, user);
+  return refused === undefined ? undefined : { refused, todo: `specify PEM files that the user ${user} can read` };
+}
+
+const roleRemedy = `on the primary, run cfha serve --sql | psql -d postgres; add "${healthHbaLine}" to each pg_hba.conf, and reload; then run cfha serve --install without --user`;
+
+const roleSql = `select current_setting('is_superuser') = 'on' as "isSuperuser", current_user <> '${healthRole}'
+ or coalesce(has_function_privilege(to_regprocedure('${testWriteFunction}'), 'execute'), false) as "isReady"`;
+
+/** A server that does not run cannot be asked. The endpoint reports that, and later any problem of the login. */
+async function findRoleProblem(name: string, options: ServeOptions): Promise<string | undefined> {
+  if (name === 'postgres') return describeSuperuser(name);
+  const user = await findUser(name, createSpawnExec());
+  if (user === undefined) return `the user ${name} does not exist on this host`;
+  const target = { ...buildConnectionTarget(name, user, options), timeoutMs: 3000 };
+  const [answer] = await query(target, (rows) => (rows.length === 0 ? roleSql : undefined));
+  if (answer === undefined || 'failure' in answer) return describeLoginFailure(name, answer?.failure);
+  return describeUnfitRole(name, answer.rows[0]);
+}
+
+const describeSuperuser = (name: string): string => `${name} is a superuser, and other hosts reach the endpoint`;
+
+function describeUnfitRole(name: string, role: Readonly<Record<string, unknown>> = {}): string | undefined {
+  if (role['isSuperuser'] === true) return describeSuperuser(name);
+  return role['isReady'] === true ? undefined : `the role ${name} is not allowed to call ${testWriteFunction}`;
+}
+
+function describeLoginFailure(name: string, failure: SessionFailure | undefined): string | undefined {
+  const isRejected = failure?.kind === 'refused' || failure?.lockout !== undefined;
+  return isRejected ? `the role ${name} cannot log in: ${failure.message}` : undefined;
 }
 
 /**

@@ -25,6 +25,7 @@ import type { TlsIdentity } from './tls-files.ts';
 import { buildNodeStatusBody } from './node-status.ts';
 import { formatPage, pageHeaders } from './page/page.ts';
 import { describeSystemError } from '../lib/host/system-error.ts';
+import { isLoopback } from '../lib/host/network/address.ts';
 
 // HAProxy sends HTTP/1.1 requests without a Host header, so the header is not required.
 const serverOptions = {
@@ -51,6 +52,7 @@ export function createHealthServer(
     allow,
   });
   const server: Server = identity === undefined ? createServer(serverOptions) : createEncryptedServer(identity);
+  const isRestricted = allow !== undefined || identity?.ca !== undefined;
   limitPipelining(server, identity === undefined ? 'connection' : 'secureConnection');
   server.on('request', (request, response) => {
     const { socket } = request;
@@ -61,7 +63,10 @@ export function createHealthServer(
       enforceSendTimeout(socket, response, connections.end);
     };
     // After an internal error the status is 503, so that a load balancer sends no clients.
-    answerRequest(request, checkServer).then(send, (error: unknown) => send(formatErrorAnswer(error)));
+    answerRequest(request, checkServer, isRestricted || isLoopback(socket.remoteAddress ?? '')).then(
+      send,
+      (error: unknown) => send(formatErrorAnswer(error)),
+    );
   });
   server.on('clientError', refuseRequest);
   server.on('connection', connections.admit);
@@ -116,17 +121,28 @@ function formatJsonAnswer({ status, body }: HealthAnswer): TextAnswer {
   return formatTextAnswer(status, `${JSON.stringify(body)}\n`, 'application/json');
 }
 
+/** These tell a load balancer where to send clients. The other paths name administrators and causes of failures. */
+const publicRequests: readonly HealthRequest['asks'][] = ['role', 'health', 'liveness'];
+const privatePathText = 'this path answers only this host: run cfha serve --install with --allow or --tls-client-ca';
+
 async function answerRequest(
   { method = '', url = '', socket }: IncomingMessage,
   checkServer: () => Promise<HealthCheckResult>,
+  isTrusted: boolean,
 ): Promise<TextAnswer> {
   if (!allowedMethods.includes(method))
     return formatJsonAnswer(buildBadRequestAnswer(405, `method not allowed: use one of ${allowedMethods.join(', ')}`));
   const healthRequest = parseHealthRequest(url);
   if ('status' in healthRequest) return formatJsonAnswer(healthRequest);
+  if (!isTrusted && !publicRequests.includes(healthRequest.asks))
+    return formatJsonAnswer(buildBadRequestAnswer(403, privatePathText));
   const checkResult = await checkServer();
+  return answerFromCache(checkResult, url, () => formatAnswer(healthRequest, checkResult, socket));
+}
+
+function answerFromCache(checkResult: HealthCheckResult, url: string, format: () => TextAnswer): TextAnswer {
   const known = answerCache.get(checkResult) ?? new Map<string, TextAnswer>();
-  const answer = known.get(url) ?? formatAnswer(healthRequest, checkResult, socket);
+  const answer = known.get(url) ?? format();
   if (known.size < maxCachedAnswers) answerCache.set(checkResult, known.set(url, answer));
   return answer;
 }

@@ -9,7 +9,7 @@ const endpointOptions = {
   allow: {
     ...commaListOption,
     default: '',
-    defaultDescription: 'all',
+    defaultDescription: 'all, but only on the health paths',
     describe: 'Networks whose requests are answered, besides this host: 10.0.0.0/24,fd00::5',
   },
 } as const;
@@ -41,7 +41,7 @@ const postgresConnectionOptions = {
   user: {
     ...declareText('System user to run as, and role to connect as'),
     default: '',
-    defaultDescription: 'cfha_health, or postgres if the server rejects that role',
+    defaultDescription: 'cfha_health',
   },
 } as const;
 
@@ -69,6 +69,7 @@ export const serveDeclaration = declareCommand({
       : install || uninstall || !(plan || json) || '--plan and --json need --install or --uninstall',
   examples: [
     ['cfha serve --install', 'on every server, as root'],
+    ['cfha serve --install --allow 10.77.0.0/24', 'only for that network, which also gets /metrics and /status'],
     ['cfha serve --install --tls-cert /etc/cfha-serve.pem', 'the same over HTTPS'],
     ['curl -i http://db1:8008/primary', '200 if db1 is a writable primary, otherwise 503 and the cause'],
     ['xdg-open http://db1:8008/ui', 'the status page, in a browser'],

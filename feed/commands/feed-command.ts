@@ -10,6 +10,7 @@ import type { Step } from '../rules/steps/init-steps.ts';
 import { performChange, type ChangeOptions, type Proposal } from '../../lib/command/change.ts';
 import { createReporter, type Report } from '../../lib/command/plan.ts';
 import { withAttendedSession, type WaitIo } from './waiting/attended-session.ts';
+import { requireTls } from '../rules/desired/tls.ts';
 
 export type FeedOptions = {
   readonly file: string;
@@ -49,7 +50,8 @@ const stepTimeoutMs = 3_600_000;
 
 export type CommandIo = Pick<Terminal, 'err' | 'stopping'> & { readonly report: Report };
 
-export type FeedChangeOptions = FeedOptions & ChangeOptions;
+/** `requiresTls`: for a server without the keys `ca` and `sslmode`. */
+export type FeedChangeOptions = FeedOptions & ChangeOptions & { readonly requiresTls?: boolean };
 
 /** Opens the feed file, and hands the plan for it to `performChange`. */
 export async function changeFeed(
@@ -57,8 +59,11 @@ export async function changeFeed(
   terminal: Terminal,
   plan: (file: FeedFile, io: CommandIo) => Promise<Proposal>,
 ): Promise<number> {
-  const file = openFeedFile(options, terminal);
-  if (file === undefined) return 2;
+  const given = openFeedFile(options, terminal);
+  if (given === undefined) return 2;
+  const { spec } = given;
+  const strict = { ...spec, global: requireTls(spec.global), regions: spec.regions.map(requireTls) };
+  const file = options.requiresTls === true ? { ...given, spec: strict } : given;
   const io = { ...terminal, report: createReporter(options.json, terminal) };
   const propose = async (): Promise<Proposal> => {
     const refused = await findUnknownServer(file);

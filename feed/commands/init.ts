@@ -34,7 +34,7 @@ export type InitOptions = FeedChangeOptions & {
  * 130: interrupted.
  */
 export async function feedInitCommand(options: InitOptions, terminal: Terminal): Promise<number> {
-  const code = await changeFeed(options, terminal, async (file, io) => {
+  const code = await changeFeed({ ...options, requiresTls: true }, terminal, async (file, io) => {
     const read = await readFeedFacts(file, options.replaceRegions);
     const refused = findLostTablesRefusal(read.candidates);
     if (refused !== undefined) return { refused };

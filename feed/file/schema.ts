@@ -37,7 +37,7 @@ const serverKeys = {
   sslmode: key(
     oneOf(sslModes).optional(),
     'use of TLS, as in libpq; verify-ca accepts a certificate of `ca` for any host name',
-    'verify-full with `ca`, otherwise prefer',
+    'verify-full with `ca`; otherwise `cfha feed init` requires TLS, and gives the subscription that mode',
   ),
   password_auth: key(
     oneOf(['scram-sha-256', 'md5']).optional(),

@@ -5,9 +5,14 @@ import { findUser, getOwnIdentity } from '../../lib/host/identity.ts';
 import { requireCa } from '../../lib/host/network/named-ca.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
-import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
+import { describeSessionFailure, isWithoutTls } from '../../lib/postgres/client/failure.ts';
 import { findPassword } from '../../lib/postgres/client/passfile.ts';
-import { openSession, type ConnectionTarget, type Session } from '../../lib/postgres/client/session.ts';
+import {
+  openSession,
+  translateSslMode,
+  type ConnectionTarget,
+  type Session,
+} from '../../lib/postgres/client/session.ts';
 import type { ServerSpec } from '../file/schema.ts';
 import { selectSslMode } from '../rules/desired/tls.ts';
 
@@ -54,18 +59,17 @@ function buildProtection(
   server: ServerSpec,
 ): Pick<ConnectionTarget, 'ca' | 'prefersTls' | 'requiresTlsOfAnyHost' | 'passwords'> {
   const { ca, password_auth: passwords = 'scram-sha-256' } = server;
-  const mode = selectSslMode(server);
   return {
     passwords,
     ca: ca === undefined ? undefined : requireCa(ca, readSmallFile(ca)),
-    prefersTls: mode === 'prefer',
-    requiresTlsOfAnyHost: mode === 'require' || mode === 'verify-ca',
+    ...translateSslMode(selectSslMode(server)),
   };
 }
 
 function describeFailure(error: unknown): string {
   const { message } = describeSessionFailure(error);
   const isForOtherHost = error instanceof Error && 'code' in error && error.code === 'ERR_TLS_CERT_ALTNAME_INVALID';
+  if (isWithoutTls(message)) return `${message}. Turn ssl on there, or write sslmode: disable for it in the feed file`;
   return isForOtherHost ? `${message}. If ca is the server’s own certificate, set sslmode: verify-ca` : message;
 }
 

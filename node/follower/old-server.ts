@@ -6,7 +6,7 @@ import { defineNodeCall } from '../../lib/host/node-calls/call.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { formatErrorMessage } from '../../lib/host/system-error.ts';
 import { readSqlState } from '../../lib/postgres/client/failure.ts';
-import { openSession, type Session } from '../../lib/postgres/client/session.ts';
+import { openSession, translateSslMode, type Session } from '../../lib/postgres/client/session.ts';
 import { standbyLimitNames } from '../../lib/postgres/settings/standby-limits.ts';
 import { requireFollowerRecord, saveFollowerRecord, sourceAddressSchema } from './record.ts';
 
@@ -59,7 +59,7 @@ SELECT json_build_object(
 
 /** Throws `OperationalError` if the login or a statement fails. `timeoutMs` limits each statement. */
 export async function withOldServer<T>(
-  { address, port, user, password }: Login,
+  { address, port, user, password, sslmode = 'prefer' }: Login,
   work: (session: Session) => Promise<T>,
   timeoutMs = 30_000,
 ): Promise<T> {
@@ -67,7 +67,13 @@ export async function withOldServer<T>(
   let session: Session | undefined;
   try {
     const limits = { timeoutMs, connectMs: 10_000, keepsAlive: true };
-    session = await openSession({ ...target, ...limits, passwords: 'md5', prefersTls: true, as: getOwnIdentity() });
+    session = await openSession({
+      ...target,
+      ...limits,
+      passwords: 'md5',
+      ...translateSslMode(sslmode),
+      as: getOwnIdentity(),
+    });
     return await work(session);
   } catch (error) {
     throw new OperationalError(`${address} port ${port}: ${cleanLine(formatErrorMessage(error))}`);

@@ -10,7 +10,12 @@ import { parseJson } from '../../lib/json.ts';
 export const followerRecordFile = '/var/lib/cfha/follower.json';
 export const followerUnit = 'cfha-follower.service';
 
-export const sourceAddressSchema = z.object({ address: z.string(), port: z.number(), user: z.string() });
+export const sourceAddressSchema = z.object({
+  address: z.string(),
+  port: z.number(),
+  user: z.string(),
+  sslmode: z.string().optional(),
+});
 
 export const followerSchema = z.object({
   region: z.string(),

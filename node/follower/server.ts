@@ -30,7 +30,8 @@ const runtimeFolder = 'cfha-follower';
 function formatFollowerUnit(follower: Follower, limits: OldServer['limits']): string {
   const { region, node, source, user, bindir, data, port, passfile } = follower;
   const slot = nameSlot(region, node);
-  const login = { host: source.address, port: String(source.port), user: source.user, passfile };
+  const { address: host, sslmode = 'prefer' } = source;
+  const login = { host, port: String(source.port), user: source.user, passfile, sslmode };
   const settings = {
     ...limits,
     listen_addresses: '',

@@ -111,3 +111,6 @@ const isUnanswered = (error: unknown): boolean =>
 
 /** Returns true for a data exception, and for a syntax error other than a missing privilege. */
 export const isInvalidExpression = (error: unknown): boolean => /^(22|42(?!501))/.test(readSqlState(error) ?? '');
+
+/** Neither libpq nor node-postgres has a code for a server that has `ssl` off. */
+export const isWithoutTls = (message: string): boolean => message.includes('server does not support SSL');

@@ -149,6 +149,11 @@ function buildStartupOptions({ settings = {}, owner, timeoutMs }: ConnectionTarg
   return formatSessionOptions({ ...fixedSettings, ...limit, ...(owner === true ? messageLanguage : {}), ...settings });
 }
 
+/** Translates libpq's `sslmode` for a session without a CA. */
+export function translateSslMode(sslmode: string): Pick<ConnectionTarget, 'prefersTls' | 'requiresTlsOfAnyHost'> {
+  return { prefersTls: sslmode === 'prefer', requiresTlsOfAnyHost: sslmode === 'require' || sslmode === 'verify-ca' };
+}
+
 /** Returns true if the session tries TLS without requiring it, like `sslmode=prefer`. */
 const triesTls = ({ prefersTls, ca, host }: ConnectionTarget): boolean =>
   prefersTls === true && ca === undefined && !host.startsWith('/');

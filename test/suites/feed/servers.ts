@@ -61,7 +61,14 @@ export async function startFeed(
   writeFileSync(passfile, lines.join(''), { mode: 0o600 });
   for (const server of [first, second])
     await sql(server, "do $$ begin alter role postgres password 'admin-secret'; end $$");
-  const region = (number: number) => ({ number, host: addressOf(world, number), port, database: 'postgres', user });
+  const region = (number: number) => ({
+    number,
+    host: addressOf(world, number),
+    port,
+    database: 'postgres',
+    user,
+    sslmode: 'prefer',
+  });
   const file = join(world.root, 'feed.yaml');
   const content = {
     passfile: 'feed.pgpass',

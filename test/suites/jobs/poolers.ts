@@ -35,6 +35,8 @@ async function switchBehindPooler(stage: Stage, start: (argv: readonly string[])
   const client = (program: string, ...options: readonly string[]) => clientOf('vmdb_production', program, ...options);
   const sql = async (text: string) => sqlOn(stage, await untilPrimary(stage), text);
   const configuration = await stage.must('admin', [stage.cfha, 'lb', 'pgbouncer', stage.region.path]);
+  const makeCertificate = /^; (openssl .*)/m.exec(configuration)?.[1] ?? 'false';
+  await stage.must('admin', ['env', '-C', stage.region.folder, 'sh', '-c', makeCertificate]);
   start([
     'sh',
     '-c',
@@ -42,6 +44,8 @@ async function switchBehindPooler(stage: Stage, start: (argv: readonly string[])
     file('userlist.txt', `"cloudforms" "${secret}"\n"cfha" "${secret}"\n`),
     file('pgbouncer.ini', configuration),
     locateCa(stage),
+    join(stage.region.folder, 'pgbouncer.crt'),
+    join(stage.region.folder, 'pgbouncer.key'),
   ]);
   await sql('set role cloudforms; create table writes (client int, at timestamptz default clock_timestamp())');
   await waitUntil('PgBouncer answers', () => stage.must('admin', client('psql', '-c', 'select')), 60);

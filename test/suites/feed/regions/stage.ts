@@ -50,11 +50,21 @@ export function describeFeed(stage: Stage): FeedStage {
   }) as [NumberedRegion, NumberedRegion, NumberedRegion];
   const path = (name: string): string => join(stage.region.folder, name);
   writeFileSync(path('feed.pgpass'), `*:*:*:*:${secret}\n`, { mode: 0o600 });
-  const regions = [first, second].map(({ number, vip }) => ({ number, host: vip, user: 'cloudforms' }));
+  const regions = [first, second].map(({ number, vip }) => ({
+    number,
+    host: vip,
+    user: 'cloudforms',
+    sslmode: 'prefer',
+  }));
   const excluded = { exclude_presets: ['manageiq', 'cloudforms'] };
   writeFileSync(
     path('feed.yaml'),
-    JSON.stringify({ passfile: 'feed.pgpass', global: { host: global.vip, user: 'feed_admin' }, regions, ...excluded }),
+    JSON.stringify({
+      passfile: 'feed.pgpass',
+      global: { host: global.vip, user: 'feed_admin', sslmode: 'prefer' },
+      regions,
+      ...excluded,
+    }),
   );
   return { global, first, second, carriesSlots, path, running: [] };
 }
