@@ -10,7 +10,7 @@ import { holdsUpCommits } from '../lib/pacemaker/standbys.ts';
  */
 export type CommandPlan =
   /** `plan`: what the command will do. `wait`: how long database clients wait meanwhile. */
-  | { readonly plan: readonly string[]; readonly wait: string }
+  | { readonly plan: readonly string[]; readonly wait: string; readonly loses?: boolean }
   | { readonly nothing: string }
   | { readonly refused: string; readonly todo: string };
 

@@ -112,10 +112,12 @@ function buildRejoinPlan(view: View, node: NodeView | undefined, way: RejoinMeth
     either: `${name} is rewound to ${primary} if possible, otherwise cloned from it`,
   };
   const runs = node?.role !== undefined && !isRejoining(view, node);
+  const lost = describeDivergedWal(view, node);
   return {
+    ...(lost.length > 0 && !isRejoining(view, node) && { loses: true }),
     plan: [
       ...(runs ? [`PostgreSQL stops on ${name}`] : []),
-      ...describeDivergedWal(view, node),
+      ...lost,
       ways[way ?? 'either'],
       describeRejoinEnd(view, name),
     ],

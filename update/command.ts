@@ -24,7 +24,7 @@ export type ProcedureOptions = ProcedureRequest &
 
 /**
  * Starts, continues or ends an update, a major upgrade or a restore. Exit code 0: done; 1: a step has failed; 2:
- * refused, and nothing was changed.
+ * refused, and nothing was changed; 3: done, but the region has no backup of the new version.
  */
 export async function procedureCommand(options: ProcedureOptions, terminal: ChangeTerminal): Promise<number> {
   const spec = readRegionFileWithoutPasswords(options.file, terminal)?.spec;
@@ -141,12 +141,13 @@ export function proposeSteps(
   planned: ProcedurePlan & TransactionNotes,
   fail: Report,
 ): Proposal {
-  const { procedure, steps, losses, next, warnings = [], transactions } = planned;
+  const { procedure, steps, losses, loses, next, warnings = [], transactions } = planned;
   const plan = listRemainingSteps(procedure, steps).map(({ says }) => says);
   const subject = `${procedure.kind} of ${region.spec.region}`;
   const lines = [`The ${subject} has these remaining steps:`, ...plan.map((says) => `- ${says}`), ...losses];
   return {
     plan,
+    loses,
     summary: `${subject}: ${plan[0] ?? 'no steps remain'}`,
     identity: [procedure, plan, identifyLosses(losses)],
     print: (report) => {
@@ -164,6 +165,11 @@ export function proposeSteps(
         const says = `${describeFailure(error)}\n${advice}`;
         fail('end', { code: 1, says }, says);
         return 1;
+      }
+      const problem = await planned.findProblemAtEnd?.();
+      if (problem !== undefined) {
+        fail('end', { code: 3, says: problem }, problem);
+        return 3;
       }
       return reportSuccess(next === undefined ? 'Done.' : `Done. Next: ${next}.`, report);
     },

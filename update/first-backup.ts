@@ -9,6 +9,8 @@ import { jobSettingsFile } from '../lib/jobs/settings.ts';
 import { parseJson } from '../lib/json.ts';
 import { createStep, type Procedure, type Step } from './procedure.ts';
 import { listNodes, runOn, waitUntil, type ConnectedRegion, type Installation } from './region.ts';
+import { findRegionPrimary } from './transactions.ts';
+import { formatLastOutputLines } from '../lib/jobs/programs.ts';
 
 /** An administrator's own pgBackRest or Barman needs new settings first. */
 const takesOwnBackups = ({ spec: { backup } }: ConnectedRegion): boolean =>
@@ -66,10 +68,31 @@ export function listFirstBackupSteps(region: ConnectedRegion, { successor, to }:
   const run = (): Promise<void> =>
     takeBackup(region, successor).catch((error: unknown) => {
       if (!(error instanceof OperationalError)) throw error;
-      region.report(
-        `  The region has NO backup of the new version (${error.message}). Repair the cause, and run cfha apply`,
-      );
+      region.report(`  The backup has failed: ${error.message}`);
     });
   const backup = createStep('backup', 'take a full backup: the older ones cannot restore the new version', run);
   return takesOwnBackups(region) ? [...listJobPathSteps(region, to), backup] : [];
+}
+
+const listSchema = z.object({
+  backups: z.array(z.object({ abandoned: z.boolean(), missing_wal: z.string().nullable() })),
+});
+
+function listsUsableBackup(json: string): boolean {
+  const backups = listSchema.safeParse(parseJson(json)).data?.backups ?? [];
+  return backups.some((one) => !one.abandoned && one.missing_wal === null);
+}
+
+/** Asks the store itself, so a backup that was taken by hand counts. */
+export async function describeMissingBackup(
+  region: ConnectedRegion,
+  procedure: Procedure,
+): Promise<string | undefined> {
+  if (procedure.kind !== 'major upgrade' || !takesOwnBackups(region)) return undefined;
+  const argv = ['cfha', 'backup', 'list', '--json'] as const;
+  const { node = procedure.successor } = (await findRegionPrimary(region)) ?? {};
+  const result = await region.hosts.run(node, { argv, timeoutMs: 600_000 });
+  if (listsUsableBackup(result.stdout)) return undefined;
+  const cause = result.code === 0 ? '' : ` (${result.failure ?? formatLastOutputLines(result)})`;
+  return `The region has no backup of the new version${cause}. Take one with cfha apply REGION.yaml or cfha backup take REGION.yaml`;
 }

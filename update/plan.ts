@@ -9,7 +9,7 @@ import { findDamagedNodes } from '../status/judge/nodes/job-findings.ts';
 import { expectOnlineAndUnpaused } from './cluster-steps.ts';
 import { findOuterConfig } from './configuration.ts';
 import { describeLogicalReplicationLosses } from './feeds/positions.ts';
-import { describeFirstTasks } from './first-backup.ts';
+import { describeFirstTasks, describeMissingBackup } from './first-backup.ts';
 import { findInstallation } from './installation.ts';
 import { describeAutomaticRollback, describeUpgradeRollback, listMajorUpgradeSteps } from './major.ts';
 import { expectNoNodeChange, expectRollbackNodes, expectSameNodes } from './membership.ts';
@@ -247,6 +247,13 @@ const replaceSettings = (procedure: Procedure, { settings }: ProcedureRequest): 
     ? procedure
     : { ...procedure, settings: Object.entries(settings).map(([name, value]) => `${name}=${value}`) };
 
+function expectNoRollingOptions({ command, reboot, switchBack }: ProcedureRequest): void {
+  refuseIf(
+    (command ?? reboot ?? switchBack) !== undefined,
+    '--command, --reboot and --switch-back are for a rolling update, and postgres.version requests a major upgrade',
+  );
+}
+
 /** Returns the plan that starts or continues a procedure, as opposed to the plans for --back and --accept. */
 async function planForward(
   region: ConnectedRegion,
@@ -255,19 +262,19 @@ async function planForward(
 ): Promise<ProcedurePlan> {
   const procedure = replaceSettings(recorded, request);
   if (procedure.kind === 'rolling update') return planRollingUpdate(region, procedure, request);
-  refuseIf(
-    (request.command ?? request.reboot ?? request.switchBack) !== undefined,
-    '--command, --reboot and --switch-back are for a rolling update, and postgres.version requests a major upgrade',
-  );
+  expectNoRollingOptions(request);
   const { restore } = request;
+  // A continued procedure has had its consent.
+  const isNew = procedure.finished.length === 0;
+  const unlogged = isNew ? await describeUnloggedTables(region, procedure) : [];
   return {
     procedure,
+    loses: isNew && (restore !== undefined || unlogged.length > 0),
     steps: listDataReplacementSteps(region, procedure, request),
+    findProblemAtEnd: () => describeMissingBackup(region, procedure),
     losses: [
       ...(restore ? await restore.describeLosses(region, procedure) : []),
-      ...(procedure.finished.length === 0
-        ? await describeUnloggedTables(region, procedure)
-        : ['Unlogged tables lose their rows.']),
+      ...unlogged,
       ...(await describeLogicalReplicationLosses(region, procedure)),
       ...describeAutomaticRollback(procedure),
     ],
@@ -301,6 +308,7 @@ async function planRollback(
   return {
     procedure,
     steps,
+    loses: mightHaveChangedData(procedure) && procedure.rolledBack.length === 0,
     losses: mightHaveChangedData(procedure)
       ? [`The region loses all commits since the ${procedure.kind} of ${procedure.stamp}.`]
       : [],
@@ -319,5 +327,7 @@ async function expectRollbackStartable(region: ConnectedRegion, procedure: Proce
 async function planAccept(region: ConnectedRegion, procedure: Procedure): Promise<ProcedurePlan> {
   refuseIf(!procedure.awaitsAccept, `the ${procedure.kind} is unfinished. Continue it without --accept`);
   expectStreaming(await readView(region));
+  const lack = procedure.finished.includes('accept') ? undefined : await describeMissingBackup(region, procedure);
+  refuseIf(lack !== undefined, `--accept removes the former data. ${lack ?? ''}`);
   return { procedure, steps: listAcceptSteps(region, procedure), losses: [] };
 }

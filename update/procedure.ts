@@ -89,8 +89,12 @@ export type ProcedurePlan = {
   readonly steps: readonly Step[];
   /** The data losses that the administrator accepts by confirming the plan. */
   readonly losses: readonly string[];
+  /** True if commits, or rows of unlogged tables, are among these. */
+  readonly loses?: boolean;
   /** What the administrator does afterwards; undefined if the procedure ends with these steps. */
   readonly next?: string;
+  /** Returns what is wrong although all steps have ended. */
+  readonly findProblemAtEnd?: () => Promise<string | undefined>;
 };
 
 export function refuseIf(holds: boolean, because: string): void {

@@ -18,7 +18,8 @@ export async function planRollingSteps(
     `it is too late to ${missed?.says ?? ''}. Continue with the options that started the update, then start another update`,
   );
   const isPrimaryUnchanged = !procedure.finished.includes(`switchover:${procedure.successor}`);
-  return { procedure, steps, losses: isPrimaryUnchanged ? await describeUnloggedTables(region, procedure, user) : [] };
+  const losses = isPrimaryUnchanged ? await describeUnloggedTables(region, procedure, user) : [];
+  return { procedure, steps, losses, loses: losses.length > 0 };
 }
 
 export async function describeUnloggedTables(

@@ -2,7 +2,7 @@
 import type { BootstrapOptions } from '../../bootstrap/command.ts';
 import type { CommandContext } from '../context.ts';
 import { declareCommand } from '../declaration.ts';
-import { changeOptions, planOptions, regionFilePositional, undoOptions } from '../options/shared.ts';
+import { changeOptions, lossOptions, planOptions, regionFilePositional, undoOptions } from '../options/shared.ts';
 import { declareSwitch, declareText } from '../options/values.ts';
 
 const buildRemoveForeignOption = (file: string) =>
@@ -22,6 +22,7 @@ const regionOptions = {
     default: [],
     describe: 'Node to remove, which the file no longer has: NODE or NODE=ADDRESS; it keeps its data',
   },
+  ...lossOptions,
   ...undoOptions,
   ...planOptions,
 } as const;
@@ -36,6 +37,9 @@ export const bootstrapDeclaration = declareCommand({
   options: {
     check: declareSwitch('Print the differences between the region and its file, and change nothing'),
     prepare: declareSwitch('Do all that needs no data, while the application still works on its old server'),
+    'skip-fence-test': declareSwitch(
+      'Do not end the build of a new region with the fence test, which reboots each node',
+    ),
     ...regionOptions,
   },
   examples: [
@@ -49,13 +53,19 @@ export const bootstrapDeclaration = declareCommand({
   ],
   exitCodes: {
     0: 'done',
-    1: 'failed',
+    1: 'failed, or the fence test has not passed',
     2: 'invalid region file or failed preflight; nothing was changed, but packages may have been installed',
     3: 'the region differs from its file: --check has found a difference, or a change waits for --restart',
     130: 'interrupted',
   },
-  run: ({ prepare, ...options }, context) =>
-    runOnRegion({ ...options, move: prepare ? 'prepare' : undefined }, context),
+  run: ({ prepare, skipFenceTest, ...options }, context) => {
+    const testFencing: BootstrapOptions['testFencing'] = async (region) => {
+      const { runFenceTest } = await import('../../verify/region/command.ts');
+      return runFenceTest(options.file, region, context.terminal());
+    };
+    const move = prepare ? 'prepare' : undefined;
+    return runOnRegion({ ...options, move, testFencing: skipFenceTest ? undefined : testFencing }, context);
+  },
 });
 
 export const applyDeclaration = declareCommand({
@@ -87,10 +97,14 @@ export const applyDeclaration = declareCommand({
   run: (options, context) => runOnRegion({ ...options, check: false, confirmation: { yes: options.yes } }, context),
 });
 
-async function runOnRegion(options: BootstrapOptions, { terminal }: CommandContext): Promise<number> {
+async function runOnRegion(
+  { acceptLoss, ...options }: BootstrapOptions & { acceptLoss: boolean },
+  { terminal }: CommandContext,
+): Promise<number> {
   const { bootstrapCommand } = await import('../../bootstrap/command.ts');
   const { changeNodes } = await import('../../bootstrap/nodes/run.ts');
-  return bootstrapCommand({ ...options, changeNodes }, terminal());
+  const accept = acceptLoss ? [...options.accept, 'UNLOGGED_EMPTIED'] : options.accept;
+  return bootstrapCommand({ ...options, accept, changeNodes }, terminal());
 }
 
 async function runOnPair(options: BootstrapOptions, { terminal }: CommandContext): Promise<number> {

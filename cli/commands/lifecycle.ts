@@ -1,6 +1,6 @@
 // cfha stop, cfha start and cfha remove
 import { declareCommand } from '../declaration.ts';
-import { changeOptions, procedureExitCodes, regionFilePositional } from '../options/shared.ts';
+import { changeOptions, lossOptions, procedureExitCodes, regionFilePositional } from '../options/shared.ts';
 import { declareSwitch, declareText } from '../options/values.ts';
 
 const common = {
@@ -15,7 +15,7 @@ export const stopDeclaration = declareCommand({
   ...common,
   word: 'stop',
   summary: 'Stop PostgreSQL and the cluster on all nodes, until cfha start',
-  options: changeOptions,
+  options: { ...lossOptions, ...changeOptions },
   examples: [['cfha stop region.yaml', 'before you power the nodes off']],
   run: async (options, { terminal }) => {
     const { lifecycleCommand } = await import('../../update/lifecycle/command.ts');
@@ -51,7 +51,11 @@ export const removeDeclaration = declareCommand({
   ...common,
   word: 'remove',
   summary: 'Remove the cluster and cfha, and leave a plain PostgreSQL on the primary',
-  options: { confirm: declareText('Name of the region; required except with --plan'), ...changeOptions },
+  options: {
+    confirm: declareText('Name of the region; required except with --plan'),
+    ...lossOptions,
+    ...changeOptions,
+  },
   examples: [
     ['cfha remove region.yaml --plan', 'show the steps, and which node keeps the database'],
     ['cfha remove region.yaml --confirm dc1', 'remove the region dc1'],

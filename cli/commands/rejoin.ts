@@ -1,6 +1,6 @@
 // cfha rejoin
 import { declareCommand } from '../declaration.ts';
-import { regionChange } from '../options/shared.ts';
+import { lossOptions, regionChange } from '../options/shared.ts';
 import { declareSwitch } from '../options/values.ts';
 
 export const rejoinDeclaration = declareCommand({
@@ -11,15 +11,17 @@ export const rejoinDeclaration = declareCommand({
   positionals: { node: { type: 'string', demandOption: true, describe: 'Node that becomes a standby' } },
   options: {
     ...regionChange.options,
+    ...lossOptions,
     rewind: declareSwitch('Rewind only; fail if that is impossible'),
     clone: declareSwitch('Replace the data by a base backup, even if a rewind is possible'),
   },
   examples: [
-    ['cfha rejoin db1', 'show the plan and the data that would be lost, and ask for confirmation'],
+    ['cfha rejoin db1', 'show the plan, and ask for confirmation'],
+    ['cfha rejoin db1 --accept-loss', 'for a former primary with commits that the primary lacks'],
     ['cfha rejoin db1 --clone --yes', 'clone db1 and wait until it streams'],
   ],
   forPair: {
-    takes: ['clone'],
+    takes: ['clone', 'accept-loss'],
     run: async ({ node: name, clone, ...options }, pair, { output }) => {
       const { changeSiteRole } = await import('../pair/roles.ts');
       return changeSiteRole(pair, { ...options, name, words: ['rejoin', ...(clone ? ['--clone'] : [])] }, output);

@@ -1,6 +1,6 @@
 // cfha standby and cfha unstandby
 import { declareCommand } from '../declaration.ts';
-import { nodeStopOptions, regionChange } from '../options/shared.ts';
+import { nodeStopOptions, lossOptions, regionChange } from '../options/shared.ts';
 
 export const standbyDeclaration = declareCommand({
   ...regionChange,
@@ -8,7 +8,7 @@ export const standbyDeclaration = declareCommand({
   summary: 'Stop PostgreSQL on a node for maintenance; if the node is the primary, a standby is promoted',
   group: 'daily',
   positionals: { node: { type: 'string', demandOption: true, describe: 'Node to maintain' } },
-  options: { ...regionChange.options, ...nodeStopOptions },
+  options: { ...regionChange.options, ...lossOptions, ...nodeStopOptions },
   examples: [
     ['cfha standby db1', 'show the plan, and ask for confirmation'],
     ['cfha unstandby db1', 'after the maintenance'],

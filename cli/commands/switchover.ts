@@ -3,7 +3,7 @@ import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { parseStartTime } from '../../lib/units/time-input.ts';
 import { declareCommand } from '../declaration.ts';
-import { regionChange, transactionOptions } from '../options/shared.ts';
+import { lossOptions, regionChange, transactionOptions } from '../options/shared.ts';
 import { declareText } from '../options/values.ts';
 
 export const switchoverDeclaration = declareCommand({
@@ -13,6 +13,7 @@ export const switchoverDeclaration = declareCommand({
   group: 'daily',
   options: {
     ...regionChange.options,
+    ...lossOptions,
     ...transactionOptions,
     to: declareText('Node to promote; required if there are several standbys'),
     force: {
@@ -53,7 +54,7 @@ export const switchoverDeclaration = declareCommand({
   needsRegion: ({ scheduled }) => scheduled === undefined,
   resolveTimes: ({ at }) => (at === undefined ? {} : { at: resolveStartTime(at) }),
   forPair: {
-    takes: ['to', 'force', 'wait-for-transactions'],
+    takes: ['to', 'force', 'accept-loss', 'wait-for-transactions'],
     run: async ({ to: name, waitForTransactions: seconds, force, ...options }, pair, { output }) => {
       const { changeSiteRole } = await import('../pair/roles.ts');
       const wait = seconds === undefined ? [] : [`--wait-for-transactions=${seconds}s`];

@@ -71,7 +71,7 @@ export const updateDeclaration = declareCommand({
   exitCodes: procedureExitCodes,
   note: 'If postgres.version has been raised, this command does the work of cfha upgrade-postgres, and --back undoes that upgrade.',
   forPair: {
-    takes: ['command', 'reboot', 'switch-back', 'back', 'wait-for-transactions'],
+    takes: ['command', 'reboot', 'switch-back', 'back', 'accept-loss', 'wait-for-transactions'],
     run: async (options, pair, { terminal }) =>
       (await import('../../sites/remote/update/command.ts')).updatePair(pair, options, terminal()),
   },

@@ -36,6 +36,11 @@ export const undoOptions = {
 /** The options of `performChange`. */
 export const changeOptions = { plan: planOptions.plan, yes: yesOption, json: jsonLinesOption } as const;
 
+/** For the commands whose plan may lose data. */
+export const lossOptions = {
+  'accept-loss': declareSwitch('Continue although the plan loses commits, or the rows of unlogged tables'),
+} as const;
+
 export const resourceOption = declareText('ID of the PostgreSQL resource; required if the cluster has several');
 
 /** Declares an option whose value is a time to wait, in whole seconds. */
@@ -114,6 +119,7 @@ export const procedureOptions = {
     conflicts: 'back',
     describe: 'Remove the data from before the upgrade or restore; after that, --back is impossible',
   },
+  ...lossOptions,
   ...changeOptions,
 } as const;
 

@@ -1,5 +1,5 @@
 // Options of `cfha verify`, for a region and for a pair of sites.
-import { jsonOption } from './shared.ts';
+import { jsonOption, lossOptions } from './shared.ts';
 import { commaListOption, declareDuration, declareSwitch, declareText } from './values.ts';
 
 export const staticAndReportOptions = {
@@ -20,6 +20,7 @@ export const drillOptions = {
   },
   plan: declareSwitch('Print the drills that would run, or the steps of --undo, and change nothing'),
   yes: declareSwitch('Do not ask for confirmation before the drills'),
+  ...lossOptions,
   undo: declareSwitch('Undo the changes of an interrupted run'),
   'max-gap': {
     ...declareDuration('max-gap', 'seconds'),

@@ -19,6 +19,7 @@ type RoleRequest = ChangeOptions &
 export async function changeSiteRole(pair: DescribedPair, request: RoleRequest, output: Output): Promise<number> {
   const { name, words, json, plan } = request;
   const flags = (['plan', 'yes', 'json'] as const).filter((flag) => request[flag]).map((flag) => `--${flag}`);
+  const loss = request.acceptLoss === true ? ['--accept-loss'] : [];
   const settle = ({ here }: PairStatus, reports: readonly SiteReport[]): number | undefined => {
     if (words[0] === 'rejoin' || !isServingHost(here)) return undefined;
     if (name === undefined)
@@ -29,7 +30,7 @@ export async function changeSiteRole(pair: DescribedPair, request: RoleRequest, 
     return 0;
   };
   const role = name === undefined ? 'standby' : 'primary';
-  const code = await relayToSite(pair, { name, role, args: ['sites', ...words, ...flags], settle }, output);
+  const code = await relayToSite(pair, { name, role, args: ['sites', ...words, ...flags, ...loss], settle }, output);
   if (json && !plan && code < 2) reportEnd(words[0], code, output);
   return code;
 }

@@ -60,6 +60,8 @@ export const nodeCalls: CallLoaders = new Map<string, () => Promise<AnyNodeCall>
   ['analyze-copy', async () => (await import('../../bootstrap/files/source/statistics.ts')).analyzeCall],
   ['attach-tablespaces', async () => (await import('../../bootstrap/files/source/tablespaces.ts')).attachTablespacesCall],
   ['discard-tablespaces', async () => (await import('../../bootstrap/files/source/tablespaces.ts')).discardTablespacesCall],
+  ['fence-strangers', async () => (await import('../../bootstrap/look/fencing/own-machine.ts')).findStrangersCall],
+  ['fence-identity', async () => (await import('../../bootstrap/look/fencing/own-machine.ts')).recordIdentityCall],
   ['add-host', async () => (await import('../../bootstrap/files/hosts-file.ts')).addHostCall],
   ['move-host', async () => (await import('../../bootstrap/files/hosts-file.ts')).moveHostCall],
   ['install-own', async () => (await import('../../bootstrap/files/own-executable.ts')).installOwnCall],
@@ -161,5 +163,6 @@ export const nodeCalls: CallLoaders = new Map<string, () => Promise<AnyNodeCall>
   ['use-backup-settings', async () => (await import('../../backup/restore-region/restored-data.ts')).useBackupSettingsCall],
   ['discard-failed-restore', async () => (await import('../../backup/restore-region/restored-data.ts')).discardFailedCall],
   ['site-archive-folder', async () => (await import('../../sites/bootstrap/node-steps.ts')).archiveFolderCall],
+  ['follow-site', async () => (await import('../../sites/bootstrap/node-steps.ts')).followSiteCall],
   ['clone-site', async () => (await import('../../sites/bootstrap/node-steps.ts')).cloneSiteCall],
 ]);

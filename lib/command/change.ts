@@ -7,9 +7,10 @@ import type { Exec } from '../host/processes/exec.ts';
 import { createSpawnExec } from '../host/processes/spawn.ts';
 import { runReportingErrors, type Output, type Terminal } from '../host/terminal.ts';
 import { createReporter, printPlan, selectPlan, type NoSteps, type PlannedSteps, type Report } from './plan.ts';
+import { isStepOfChange } from '../host/login/caller.ts';
 
-/** The flags `--plan`, `--yes` and `--json`. */
-export type ChangeOptions = Readonly<Record<'plan' | 'yes' | 'json', boolean>>;
+/** The flags `--plan`, `--yes`, `--json` and `--accept-loss`. */
+export type ChangeOptions = Readonly<Record<'plan' | 'yes' | 'json', boolean>> & { readonly acceptLoss?: unknown };
 
 /** Without `caller`, no journal line is written. `exec` runs `logger`. */
 export type ChangeTerminal = Output &
@@ -66,6 +67,7 @@ export function performChange(change: Change, options: ChangeOptions, terminal: 
     const shown = await (options.plan ? planWithWarning(change, terminal) : planUnlessBusy(change));
     printProposal(shown, options, terminal);
     if (!('run' in shown)) return getExitCode(shown);
+    if (lacksLossConsent(shown, options)) return refuseLoss(options, terminal);
     if (options.plan) return 0;
     const context = { change, options, terminal };
     return options.yes || change.consent === 'implied' ? runWork(shown, context) : askAndRunWork(shown, context);
@@ -73,6 +75,19 @@ export function performChange(change: Change, options: ChangeOptions, terminal: 
 }
 
 type Context = { readonly change: Change; readonly options: ChangeOptions; readonly terminal: ChangeTerminal };
+
+/** A step of another command, such as the switchover of an update, has the consent of that command. */
+const lacksLossConsent = ({ loses }: Work, { acceptLoss }: ChangeOptions): boolean =>
+  loses === true && acceptLoss !== true && !isStepOfChange();
+
+function refuseLoss({ plan, json }: ChangeOptions, output: Output): number {
+  if (plan) {
+    output.err('cfha: this plan loses data, so the command needs --accept-loss\n');
+    return 0;
+  }
+  printPlan({ refused: 'this plan loses data', todo: 'keep those data first, or add --accept-loss' }, json, output);
+  return 2;
+}
 
 const refuseBeside = (other: string): NoSteps => ({
   refused: `another change is under way: ${other}`,
@@ -112,7 +127,8 @@ async function askAndRunWork(shown: Work, context: Context): Promise<number> {
     return 2;
   }
   const present = await planUnlessBusy(change);
-  if ('run' in present && isDeepStrictEqual(identify(present), identify(shown))) return runWork(present, context);
+  if ('run' in present && !lacksLossConsent(present, options) && isDeepStrictEqual(identify(present), identify(shown)))
+    return runWork(present, context);
   if ('refused' in present) printProposal(present, options, terminal);
   terminal.err(changedPlanMessage);
   return 2;

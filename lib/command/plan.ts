@@ -9,6 +9,8 @@ export type PlannedSteps = {
   readonly wait?: string;
   /** What is lost, and what else the administrator must know before confirming. */
   readonly warnings?: readonly string[];
+  /** True if the steps discard acknowledged commits, or rows of unlogged tables. That needs --accept-loss. */
+  readonly loses?: boolean | undefined;
   /** For `--json`: the long transactions that a warning names. */
   readonly transactions?: readonly OpenTransaction[];
 };
@@ -56,7 +58,8 @@ export function printPlan(plan: Plan, json: boolean, { out, err }: Output): void
 export function selectPlan(plan: Plan): object {
   if ('nothing' in plan) return { nothing: plan.nothing };
   if ('refused' in plan) return { refused: plan.refused, todo: plan.todo };
-  return { plan: plan.plan, wait: plan.wait, warnings: plan.warnings, transactions: plan.transactions };
+  const { wait, warnings, transactions, loses } = plan;
+  return { plan: plan.plan, wait, warnings, transactions, ...(loses === true && { loses }) };
 }
 
 function formatPlan(plan: Plan): string {

@@ -32,7 +32,7 @@ export async function scheduleSwitchoverCommand(
   const wanted = { at: start.atMs, to, by, node: await readLocalName(createSpawnExec()), result: undefined };
   return performRegionCommand(
     scheduleSwitchover(
-      { ...wanted, waitForTransactions: options.waitForTransactions },
+      { ...wanted, waitForTransactions: options.waitForTransactions, acceptLoss: options.acceptLoss === true },
       getInvokedPath(),
       await findCurrentSwitchoverObstacle(options.resource),
     ),

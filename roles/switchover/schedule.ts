@@ -32,7 +32,7 @@ const serviceFile = unitFilePath(`${unitName}.service`);
  */
 const minLeadTimeMs = 5000;
 
-type WantedSwitchover = ScheduledSwitchover & TransactionOptions;
+type WantedSwitchover = ScheduledSwitchover & TransactionOptions & { readonly acceptLoss?: boolean | undefined };
 
 /**
  * Schedules a switchover. `program`: the path of cfha on this node. `obstacle`: why a switchover now would be
@@ -81,7 +81,7 @@ type ScheduleRequest = { readonly wanted: WantedSwitchover; readonly program: st
 function nextScheduleStep(
   view: View,
   { before, done, nowMs, stopping }: CommandProgress,
-  { wanted: { waitForTransactions, ...wanted }, program }: ScheduleRequest,
+  { wanted: { waitForTransactions, acceptLoss, ...wanted }, program }: ScheduleRequest,
 ): CommandStep {
   if (done.includes('record'))
     return endCommand(
@@ -105,7 +105,7 @@ function nextScheduleStep(
         says: `create ${timerName}`,
         ...buildCallCommand(
           installUnitsCall,
-          buildTimerUnits(view.resource, { ...wanted, waitForTransactions }, program),
+          buildTimerUnits(view.resource, { ...wanted, waitForTransactions, acceptLoss }, program),
         ),
       };
 }
@@ -170,11 +170,20 @@ export function findDueSchedule(
  */
 function buildTimerUnits(
   resource: string,
-  { at, waitForTransactions: limit }: WantedSwitchover,
+  { at, waitForTransactions: limit, acceptLoss }: WantedSwitchover,
   program: string,
 ): UnitInstallation {
   const waiting = limit === undefined ? [] : [`--wait-for-transactions=${limit}`];
-  const argv = [program, 'switchover', '--resource', resource, '--scheduled', String(at), ...waiting];
+  const argv = [
+    program,
+    'switchover',
+    '--resource',
+    resource,
+    '--scheduled',
+    String(at),
+    ...waiting,
+    ...(acceptLoss === true ? ['--accept-loss'] : []),
+  ];
   const service = formatUnit({
     Unit: { Description: 'A scheduled switchover of PostgreSQL', After: 'pacemaker.service' },
     Service: { Type: 'oneshot', ExecStart: argv },

@@ -9,7 +9,6 @@ import { runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { recordSwitchoverResultArgv, type ScheduledSwitchover } from '../../lib/pacemaker/cib/schedule.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
-import type { TransactionOptions } from '../../lib/postgres/transactions/long.ts';
 import { isUnknown } from '../../status/judge/finding.ts';
 import type { RegionCommandOptions } from '../change/perform.ts';
 import { switchoverCommand } from './command.ts';
@@ -26,7 +25,11 @@ const maxStartDelayMs = 300_000;
  * the switchover was cancelled or moved to another time, nothing is done, and 0 is returned.
  */
 export function runScheduledSwitchover(
-  { resource, waitForTransactions }: Pick<RegionCommandOptions, 'resource' | 'waitForTransactions'>,
+  {
+    resource,
+    waitForTransactions,
+    acceptLoss,
+  }: Pick<RegionCommandOptions, 'resource' | 'waitForTransactions' | 'acceptLoss'>,
   at: number,
   terminal: Terminal,
 ): Promise<number> {
@@ -38,7 +41,7 @@ export function runScheduledSwitchover(
     const { code, result } =
       record === undefined
         ? { code: 0, result: 'this switchover was already cancelled; nothing was done' }
-        : await attemptSwitchover(record, { view, exec, terminal, waitForTransactions });
+        : await attemptSwitchover(record, { view, exec, terminal, waitForTransactions, acceptLoss });
     terminal.out(`${result}\n`);
     await recordResult(await readRegion(exec, resource), exec, { at, node, result: record && result });
     return code;
@@ -86,17 +89,21 @@ export function findReasonToCancelSwitchover({ code, judgement }: RegionStatus):
   return (code === 4 ? notWritable : objections[0])?.says;
 }
 
-type SwitchoverContext = TransactionOptions & { readonly view: View; readonly exec: Exec; readonly terminal: Terminal };
+type SwitchoverContext = Pick<RegionCommandOptions, 'waitForTransactions' | 'acceptLoss'> & {
+  readonly view: View;
+  readonly exec: Exec;
+  readonly terminal: Terminal;
+};
 type SwitchoverResult = { readonly code: number; readonly result: string };
 
 async function attemptSwitchover(
   { at, to, node }: ScheduledSwitchover,
-  { view, exec, terminal, waitForTransactions }: SwitchoverContext,
+  { view, exec, terminal, waitForTransactions, acceptLoss }: SwitchoverContext,
 ): Promise<SwitchoverResult> {
   if (timeOfDayMs() - at > maxStartDelayMs) return describeCancellation(`${node} was off at that time`);
   const obstacle = findReasonToCancelSwitchover(await readRegionStatus(view.resource, exec));
   if (obstacle !== undefined) return describeCancellation(obstacle);
-  const options = { resource: view.resource, to, waitForTransactions, plan: false, yes: true, json: false };
+  const options = { resource: view.resource, to, waitForTransactions, acceptLoss, plan: false, yes: true, json: false };
   const { last, out, err } = captureLastMessage(terminal);
   const code = await switchoverCommand(options, { ...terminal, out, err });
   return code === 2 ? describeCancellation(last()) : { code, result: `${code === 0 ? 'done' : 'failed'}: ${last()}` };

@@ -25,7 +25,7 @@ export function warnAboutUnloggedTables(command: RegionCommand, lines: readonly 
     ...command,
     plan: (view) => {
       const plan = command.plan(view);
-      return 'plan' in plan ? { ...plan, plan: [...plan.plan, ...lines] } : plan;
+      return 'plan' in plan && lines.length > 0 ? { ...plan, plan: [...plan.plan, ...lines], loses: true } : plan;
     },
     next: (view, progress) => command.next(view, { ...progress, emptiesUnlogged: lines.length > 0 }),
   };

@@ -33,7 +33,13 @@ import {
 } from './cluster/writability.ts';
 import { addDoubts, type Condition } from './condition.ts';
 import { configurationConditions } from './configuration/conditions.ts';
-import { drillConditionName, findFailedDrills, findFenceRace } from './fencing/drills.ts';
+import {
+  drillConditionName,
+  findFailedDrills,
+  findFenceRace,
+  findUnprovedFencing,
+  proofConditionName,
+} from './fencing/drills.ts';
 import { findFencingProblems, findFencingWarnings } from './fencing/problems.ts';
 import type { Problem, Warning } from './finding.ts';
 import { backlogTopic, findSlowReplays } from './nodes/backlog.ts';
@@ -111,6 +117,7 @@ export const failoverConditions: readonly Condition<Region, Problem>[] = [
   { name: 'scheduler_fails_over', find: findFailingForecasts, needs: ['forecast'] },
   ...configurationConditions,
   { name: 'timeline_records', find: findContradictingRecords, needs: ['primary'] },
+  { name: proofConditionName, find: ({ view }) => findUnprovedFencing(view) },
 ];
 
 export const upkeepConditions: readonly Condition<Region, Warning>[] = [

@@ -66,7 +66,7 @@ function describeCrash(region: Region, standby: string): readonly [string, strin
   return because === undefined
     ? ['']
     : [
-        `; also if only PostgreSQL fails, because ${standby} cannot fetch WAL from ${primary} at ${unsentWalPort}/tcp (${because})`,
+        `, if the node is lost; if only PostgreSQL fails, it is restarted in place, because ${standby} cannot fetch WAL from ${primary} at ${unsentWalPort}/tcp (${because})`,
       ];
 }
 

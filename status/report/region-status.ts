@@ -91,7 +91,6 @@ function listByUrgency(region: Region, { notWritable, problems, warnings }: Judg
       ];
 }
 
-/** None of this changes the exit code. */
 function adviseHealthyRegion(region: Region): string {
   const unfinished = region.work?.unfinished;
   if (unfinished && isProcedure(unfinished)) return adviseContinuation(unfinished);

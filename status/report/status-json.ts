@@ -27,7 +27,7 @@ export function buildStatusJson(facts: Region, status: RegionStatus) {
   const { view } = facts;
   const { change, problems, warnings, notWritable } = status;
   return replaceUndefined({
-    code: countWarningsIn(status),
+    code: countWarningsIn(status, facts),
     writable: notWritable === undefined,
     not_writable: notWritable,
     failover_ready: problems.length === 0,
@@ -81,9 +81,9 @@ const isReplicationEncrypted = ({ parameters }: View): boolean =>
 
 const listMeasuredLosses = (facts: Region) => facts.work?.losses && listLossesJson(facts);
 
-/** The code is never 0 while a monitoring alert would fire. */
-const countWarningsIn = ({ code, warnings }: RegionStatus): StatusExitCode =>
-  code === 0 && warnings.length > 0 ? 3 : code;
+/** The code is never 0 while a monitoring alert would fire, or a loss waits for its confirmation. */
+const countWarningsIn = ({ code, warnings }: RegionStatus, region: Region): StatusExitCode =>
+  code === 0 && warnings.length + listLossesJson(region).length > 0 ? 3 : code;
 
 /** Empty for a slot that is not meant to survive a failover. */
 function listNodesWithoutSlot(view: View, slot: string): string[] {

@@ -6,6 +6,7 @@ import { quoted } from '../../lib/host/processes/shell.ts';
 import { reachGoals, type GoalLoopOutcome, type SideEffects } from '../../bootstrap/apply/goal-loop.ts';
 import { findUnreachedGoals, printOffers, printPlan, reportUnfinished } from '../../bootstrap/apply/run-result.ts';
 import type { ExitCode } from '../../bootstrap/exit-code.ts';
+import { recordComparisons } from '../../bootstrap/fencing/comparison.ts';
 import type { Facts } from '../../bootstrap/look/facts.ts';
 import { isNote, isPreflightWarningCode, type Message } from '../../region/messages.ts';
 import { classifyFindings, reportFailedPreflight } from '../../bootstrap/preflight/classified-findings.ts';
@@ -65,14 +66,14 @@ async function checkAndUpgrade<F extends Facts>(run: BootstrapRunContext, upgrad
     summary: `upgrade cfha in ${describeRegion(context.spec)}`,
     printPlan: () => printPlan(run, facts, goals),
     run: async () => {
-      if (findUnreachedGoals(goals, facts).length === 0) return reportUpgrade(run, upgrade, { facts, executed: 0 });
+      if (findUnreachedGoals(goals, facts).length === 0) return finishUpgrade(run, upgrade, { facts, executed: 0 });
       log.write('begin', { region: context.spec.region, file: request.file.name, accepted, upgrade: true });
       const observations = upgrade.orderHosts(facts).map(nameObservation);
       request.printer.expect([...findUnreachedGoals(goals, facts).map(({ goal }) => goal.id), ...observations]);
       const outcome = await upgradeHosts(upgrade, facts);
       log.write('end', { outcome: outcome.ended });
       return outcome.ended === 'done'
-        ? reportUpgrade(run, upgrade, outcome)
+        ? finishUpgrade(run, upgrade, outcome)
         : reportUnfinished(request, context.spec, outcome);
     },
   });
@@ -122,6 +123,15 @@ async function observeHealth<F>(
     if (isLastPoll) return seen;
     await sideEffects.wait(2, `${host} must keep working with the new executable`);
   }
+}
+
+async function finishUpgrade<F extends Facts>(
+  run: BootstrapRunContext,
+  upgrade: Upgrade<F>,
+  result: { facts: F; executed: number },
+): Promise<ExitCode> {
+  await recordComparisons(run);
+  return reportUpgrade(run, upgrade, result);
 }
 
 function reportUpgrade<F extends Facts>(

@@ -49,7 +49,7 @@ function describeFailure(error: unknown): string {
   return cleanLine(error.message, 1000);
 }
 
-function propose({ summary, steps, wait, warnings }: StepPlan, fail: Report): Proposal {
+function propose({ summary, steps, wait, warnings, loses }: StepPlan, fail: Report): Proposal {
   const plan = steps.map(({ says }) => says);
   const run = async (report: Report): Promise<number> => {
     const results: string[] = [];
@@ -71,5 +71,5 @@ function propose({ summary, steps, wait, warnings }: StepPlan, fail: Report): Pr
     report('end', { code: 0, says: results }, results.join('\n'));
     return 0;
   };
-  return { plan, summary, wait, warnings, identity: [plan, identifyLosses(warnings)], run };
+  return { plan, summary, wait, warnings, loses, identity: [plan, identifyLosses(warnings)], run };
 }

@@ -18,6 +18,7 @@ export type StepPlan = {
   readonly steps: readonly Step[];
   readonly wait: string;
   readonly warnings: readonly string[];
+  readonly loses?: boolean;
 };
 
 /** Changes nothing. Throws `OperationalError` for a refusal. */

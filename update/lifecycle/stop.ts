@@ -47,6 +47,7 @@ export const planStop: Planner = async (region) => {
     },
   };
   return {
+    loses: warnings.length > 0,
     summary: `stop the region ${region.spec.region}`,
     steps: [...steps, check],
     wait: 'until cfha start',

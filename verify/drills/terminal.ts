@@ -65,12 +65,17 @@ export async function performDrills<Result extends VerificationResult>(
   const plan = async (): Promise<Proposal> => {
     const { checked, ready } = await series.plan();
     const { refused = 'not confirmed' } = checked;
-    results.push({ ...checked, refused });
+    const needsConsent = ready !== undefined && ready.losses.length > 0 && options.acceptLoss !== true;
+    results.push({
+      ...checked,
+      refused: needsConsent ? 'the drills would empty unlogged tables: add --accept-loss' : refused,
+    });
     if (ready === undefined) return { refused };
     const losses = ready.losses.map((loss) => `in each drill that moves or crashes the primary, ${loss}`);
     return {
       plan: drills.map(({ name, breaks, clients }) => `${name}: breaks: ${breaks}; clients wait: ${clients}`),
       warnings: [ready.heading, ...[warning, losses].flat().map((text) => `warning: ${text}`)],
+      loses: losses.length > 0,
       identity: [ready.heading, identifyLosses(losses)],
       summary: `run the drills ${drills.map(({ name }) => name).join(', ')}`,
       run: async () => {

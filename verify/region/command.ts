@@ -25,6 +25,7 @@ import {
   performUndo,
   type DrillTerminal,
 } from '../drills/terminal.ts';
+import { fenceDrill } from './drills/fence/drill.ts';
 import { dropDrillSchema } from '../client/writer.ts';
 import { readRegionFile, type VerifyExitCode, requireOwnNode } from '../static/command.ts';
 import type { Output, Terminal } from '../../lib/host/terminal.ts';
@@ -51,11 +52,37 @@ export async function runDrillsCommand(options: DrillOptions, terminal: DrillTer
     return 2;
   }
   const region = readRegionFile(options.file, terminal.err);
-  if (region === undefined) return 2;
+  return region === undefined ? 2 : runOnRegion(options, { ...region, drills: selected }, terminal);
+}
+
+/** The last step of the bootstrap of a new region, whose consent covers it. Prints to standard error. */
+export function runFenceTest(file: string, region: RegionFile, terminal: DrillTerminal): Promise<number> {
+  const resource = region.spec.cluster.resources.postgresql;
+  // The test is about the devices. A limit for the clients is the administrator's to choose, in a later drill.
+  const limits = { maxGapSeconds: 600, noLoss: false };
+  const options = {
+    file,
+    resource,
+    only: [],
+    junit: undefined,
+    html: undefined,
+    ...limits,
+    plan: false,
+    yes: true,
+    json: false,
+  };
+  return runOnRegion(options, { ...region, drills: [fenceDrill] }, { ...terminal, out: terminal.err });
+}
+
+async function runOnRegion(
+  options: DrillOptions,
+  region: Omit<RegionWithDrills, 'hosts'>,
+  terminal: DrillTerminal,
+): Promise<number> {
   const hosts = connectHosts(region.spec, region.folder, 'impatient');
   try {
     await expectNoOtherChange(hosts);
-    return await verifyWithDrills(options, { ...region, drills: selected, hosts }, terminal);
+    return await verifyWithDrills(options, { ...region, hosts }, terminal);
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     terminal.err(`cfha: ${error.message}\n`);

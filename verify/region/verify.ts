@@ -22,7 +22,7 @@ import { buildSwitchoverStep } from './drills/planned.ts';
 import { buildRegionBaseline } from './situation.ts';
 import { readRegionInventory } from './state.ts';
 import { createRegionSystem, waitForHealthyCib } from './system.ts';
-import { drillConditionName } from '../../status/judge/fencing/drills.ts';
+import { drillConditionName, proofConditionName } from '../../status/judge/fencing/drills.ts';
 
 export type VerifyRegionOptions = {
   readonly context: DrillContext;
@@ -45,7 +45,8 @@ export async function planRegionDrills(
   const { context, resource, differences } = verification;
   const facts = await collectFacts(context.hosts, resource);
   const repeatsProof = verification.drills.some(({ record }) => record !== undefined);
-  const nodes = repeatsProof ? facts.nodes.map(forgetFailedDrill) : facts.nodes;
+  // Only the drill `fence` ends these problems, so they must not prevent it.
+  const nodes = repeatsProof ? facts.nodes.map(forgetMissingProof) : facts.nodes;
   const checked: RegionVerificationResult = {
     subject: 'region',
     checks: judgeStaticChecks({ ...facts, ...differences, nodes }),
@@ -71,9 +72,10 @@ export async function planRegionDrills(
   return { checked, ready: { heading, losses, run } };
 }
 
-/** Only the drill `fence` ends the problem of its former failure, so that problem must not prevent it. */
-function forgetFailedDrill({ status, ...node }: NodeFacts): NodeFacts {
-  const conditions = status?.conditions?.filter(({ name }) => name !== drillConditionName);
+function forgetMissingProof({ status, ...node }: NodeFacts): NodeFacts {
+  const conditions = status?.conditions?.filter(
+    ({ name }) => name !== drillConditionName && name !== proofConditionName,
+  );
   return { ...node, status: status && { ...status, conditions } };
 }
 

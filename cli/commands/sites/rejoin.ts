@@ -2,6 +2,7 @@
 import { declareCommand } from '../../declaration.ts';
 import { declareSwitch } from '../../options/values.ts';
 import { siteChangeOptions } from './config-option.ts';
+import { lossOptions } from '../../options/shared.ts';
 
 export const rejoinDeclaration = declareCommand({
   word: 'rejoin',
@@ -11,6 +12,7 @@ export const rejoinDeclaration = declareCommand({
   effect: 'changes data',
   options: {
     clone: declareSwitch('Replace the data by a base backup, even if a rewind is possible'),
+    ...lossOptions,
     ...siteChangeOptions,
   },
   examples: [

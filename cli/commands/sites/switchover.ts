@@ -1,6 +1,6 @@
 // cfha sites switchover
 import { declareCommand } from '../../declaration.ts';
-import { transactionOptions } from '../../options/shared.ts';
+import { lossOptions, transactionOptions } from '../../options/shared.ts';
 import { siteChangeOptions } from './config-option.ts';
 
 export const switchoverDeclaration = declareCommand({
@@ -10,6 +10,7 @@ export const switchoverDeclaration = declareCommand({
   target: 'site',
   effect: 'changes data',
   options: {
+    ...lossOptions,
     ...siteChangeOptions,
     ...transactionOptions,
     force: { type: 'boolean', describe: 'Continue even if this site could not serve the application' },

@@ -85,6 +85,8 @@ export function combineStatus(answers: readonly NodeStatus[], silent: readonly F
   return { ...status, ...selectExitCodeAndAdvice(status), ...(!isConfirmed && noSentences) };
 }
 
+const countLosses = (discarded: StatusObject['discarded']): number => discarded?.length ?? 0;
+
 function selectExitCodeAndAdvice({
   writable,
   not_writable: reason,
@@ -92,10 +94,11 @@ function selectExitCodeAndAdvice({
   warnings,
   todo,
   conditions,
+  discarded,
 }: StatusObject): Pick<StatusObject, 'code' | 'todo'> {
   const all = [...problems, ...warnings];
   const advice = selectAdvice(all) ?? todo;
-  if (writable) return { code: all.length === 0 ? 0 : 3, todo: advice };
+  if (writable) return { code: all.length + countLosses(discarded) === 0 ? 0 : 3, todo: advice };
   return {
     code: reason === unknownWriteCode ? 3 : 4,
     todo: hasOwnRemedy(conditions) || reason === 'STORAGE_STALLED' ? todo : advice,

@@ -143,11 +143,11 @@ export const standbyDataEndings: readonly Ending[] = [
     level: 'release',
     covers: ['rejoin --clone'],
     disrupt: async (stage, { primary, standby }) => {
-      const said = await stage.must(primary, ['cfha', 'rejoin', standby, '--clone', '--yes']);
+      const said = await stage.must(primary, ['cfha', 'rejoin', standby, '--clone', '--accept-loss', '--yes']);
       expect(said.includes(`${standby} streams from ${primary}`), `no message that it streams:\n${said}`);
-      const again = await stage.must(primary, ['cfha', 'rejoin', standby, '--yes']);
+      const again = await stage.must(primary, ['cfha', 'rejoin', standby, '--accept-loss', '--yes']);
       expect(again.includes('nothing was done'), `the second call did something:\n${again}`);
-      const { code } = await stage.on(primary, ['cfha', 'rejoin', primary, '--clone', '--yes']);
+      const { code } = await stage.on(primary, ['cfha', 'rejoin', primary, '--clone', '--accept-loss', '--yes']);
       expect(code === 2, `the primary is not refused: exit code ${code}`);
     },
   },

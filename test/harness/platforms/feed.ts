@@ -55,8 +55,8 @@ function writeFeedFile({ region: { folder, passwords } }: Stage, node: string): 
   writeFileSync(join(folder, 'feed.pgpass'), `*:*:*:*:${passwords.cloudforms.secret}\n`, { mode: 0o600 });
   const feed = {
     passfile: 'feed.pgpass',
-    global: { host: addressOf(node), port, database: 'postgres', user: 'postgres' },
-    regions: [{ number: 10, host: vipAddress, user: 'cloudforms' }],
+    global: { host: addressOf(node), port, database: 'postgres', user: 'postgres', sslmode: 'prefer' },
+    regions: [{ number: 10, host: vipAddress, user: 'cloudforms', sslmode: 'prefer' }],
     exclude_tables: ['cfha_client'],
   };
   const file = join(folder, 'feed.yaml');

@@ -72,7 +72,9 @@ async function cloneStandby(stage: Stage): Promise<void> {
   const standby = stage.otherThan(primary);
   const readInode = () => shell(stage, standby, `stat -c %i,%W ${stage.paths.data}/PG_VERSION`);
   const before = await readInode();
-  await whileWriting(stage, `clone of ${standby}`, () => shell(stage, primary, `cfha rejoin ${standby} --clone --yes`));
+  await whileWriting(stage, `clone of ${standby}`, () =>
+    shell(stage, primary, `cfha rejoin ${standby} --clone --accept-loss --yes`),
+  );
   expect((await readInode()) !== before, `${standby} has its former data directory`);
 }
 

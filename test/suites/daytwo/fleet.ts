@@ -17,7 +17,7 @@ async function buildFleet(stage: Stage): Promise<string> {
   for (const node of sites) await pair.sh(node, 'cfha sites install');
   await pair.sh('db2', 'pgsql-standby-initialize');
   await clearArchiveFindings(pair);
-  for (const node of sites) await pair.sh(node, 'cfha serve --install');
+  for (const node of sites) await pair.sh(node, 'cfha serve --install --allow 10.0.0.0/8');
   const regions = [1, 2, 3].map((n) =>
     stageOfRegion(stage, n, { name: `dc${n}`, change: (text) => `${text}monitoring: { allow: [10.77.0.0/24] }\n` }),
   );

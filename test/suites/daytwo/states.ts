@@ -297,7 +297,7 @@ const ofCluster: readonly ProvokedState[] = [
       cleanup,
       (region) => untilStatus(region, ({ problems }) => problems.some(({ code }) => code === 'FORMER_PRIMARY_LOCKED')),
     ],
-    undo: [sh('standby', 'cfha rejoin $primary --yes'), ...confirmLoss, parameter('rejoin=rewind')],
+    undo: [sh('standby', 'cfha rejoin $primary --accept-loss --yes'), ...confirmLoss, parameter('rejoin=rewind')],
   },
 ];
 

@@ -79,10 +79,10 @@ async function restoreRegion(stage: Stage, primary: string): Promise<void> {
   await sqlOn(stage, primary, 'insert into rows values (2)');
   await stage.must(primary, ['cfha', 'switchover', '--yes']);
   await sqlOn(stage, await untilPrimary(stage), 'insert into rows values (3)');
-  await runKilledAtEveryStep(stage, [...command, '--to', to]);
+  await runKilledAtEveryStep(stage, [...command, '--to', to, '--accept-loss']);
   await expectRows('1');
   await shell(stage, await untilPrimary(stage), 'cfha backup prove; cfha backup check');
-  stage.say(await stage.must('admin', [stage.cfha, ...command, '--back', '--yes']));
+  stage.say(await stage.must('admin', [stage.cfha, ...command, '--back', '--accept-loss', '--yes']));
   await expectRows('1 2 3');
   await shell(stage, await untilPrimary(stage), 'cfha backup prove; cfha backup check');
 }

@@ -119,7 +119,7 @@ async function cutPower(stage: Stage, nodes: readonly string[]): Promise<void> {
 }
 
 async function cutPowerAfterClone(stage: Stage): Promise<void> {
-  await stage.must(container, ['cfha', 'rejoin', machine, '--clone', '--yes']);
+  await stage.must(container, ['cfha', 'rejoin', machine, '--clone', '--accept-loss', '--yes']);
   await cutPower(stage, [machine]);
 }
 

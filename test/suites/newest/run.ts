@@ -28,7 +28,7 @@ async function backUpAndRestore(stage: Stage): Promise<void> {
   // pgBackRest records the end of a backup in whole seconds.
   const to = await ask('select clock_timestamp() from pg_sleep(2)');
   await ask('delete from rows');
-  await cfha('restore-region', `--to=${to}`);
+  await cfha('restore-region', `--to=${to}`, '--accept-loss');
   assert.equal(await ask('select sum(n) from rows'), '3');
   await cfha('restore-region', '--accept');
 }

@@ -90,7 +90,7 @@ export async function rollWhileWriting(stage: Stage, { deb }: Packages): Promise
   await begin(stage, 'bootstrapped');
   const primary = await untilPrimary(stage);
   const standby = stage.otherThan(primary);
-  await shell(stage, primary, 'cfha serve --install');
+  await shell(stage, primary, 'cfha serve --install --allow 10.0.0.0/8');
   await expectFailedTrial(later, primary);
   const before = await describeExecutables(stage);
   const plan = await expectUpgrade(later, 0, '--plan');

@@ -55,7 +55,7 @@ async function giveUpTimeline(stage: Stage): Promise<void> {
       code === 2 && /--accept-loss \d+/.test(stdout + stderr),
       `cfha unlock asks for no consent:\n${stdout}${stderr}`,
     );
-    await stage.must(chosen, ['cfha', 'rejoin', node, '--clone', '--yes']);
+    await stage.must(chosen, ['cfha', 'rejoin', node, '--clone', '--accept-loss', '--yes']);
     await waitUntilStreaming(stage, node);
     await untilNotes(stage, node, 'new\nshared\n');
   }

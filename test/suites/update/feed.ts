@@ -42,8 +42,8 @@ function writeFeedFile({ region: { folder, passwords } }: Stage): string {
   const file = join(folder, 'feed.yaml');
   const feed = {
     passfile: 'feed.pgpass',
-    global: { host: vipAddress, user: 'cloudforms' },
-    regions: [{ number: 10, host: addressOf(node), port, database, user: 'postgres' }],
+    global: { host: vipAddress, user: 'cloudforms', sslmode: 'prefer' },
+    regions: [{ number: 10, host: addressOf(node), port, database, user: 'postgres', sslmode: 'prefer' }],
     row_filters: { vms: 'id % 2 = 0' },
   };
   writeFileSync(join(folder, 'feed.pgpass'), `*:*:*:*:${passwords.cloudforms.secret}\n`, { mode: 0o600 });
@@ -76,7 +76,7 @@ export async function upgradeGlobalDatabase(bare: Stage, text: string): Promise<
   await cfha('feed', 'verify', file);
   const found = await sql("select left(current_setting('server_version'), 2), count(*) > 0, sum(id % 2) from vms");
   expect(found === '17|t|0', `version, rows and filtered rows: ${found}`);
-  await cfha('update', stage.region.path, '--back', '--yes');
+  await cfha('update', stage.region.path, '--back', '--accept-loss', '--yes');
   await untilStatus(/: incomplete.*a full repair is pending/);
   await cfha('feed', 'repair', file, '--yes');
   await sqlOn(stage, sender, "select setval('finish', 2)");

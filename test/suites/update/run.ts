@@ -65,11 +65,11 @@ async function upgradeMajor(old: Stage): Promise<void> {
   await sql('drop view outdated; create unlogged table cache as select 1');
   const plan = await stage.must('admin', [stage.cfha, ...update, '--plan']);
   expect(plan.includes('these unlogged tables lose all their rows: public.cache in '), plan);
-  await runKilledAtEveryStep(stage, update);
+  await runKilledAtEveryStep(stage, [...update, '--accept-loss']);
   expect((await sql('select count(*) from cache')) === '0', 'the unlogged table has rows');
   await expectState('17|1');
   await sql('insert into rows values (2)');
-  await runKilledAtEveryStep(stage, [...update, '--back']);
+  await runKilledAtEveryStep(stage, [...update, '--back', '--accept-loss']);
   await expectState('15|1');
   await expectNoLoss(stage, 'update', async () =>
     stage.say(await stage.must('admin', [stage.cfha, ...update, '--yes'])),
@@ -140,7 +140,7 @@ async function replaceVolumes(old: Stage): Promise<void> {
   const to = await sql('select clock_timestamp()');
   await sql('insert into rows values (2)');
   await plan(/remaining steps:\n- /, 'backup', 'restore-region', `--to=${to}`);
-  await cfha('backup', 'restore-region', `--to=${to}`, '--set=work_mem=9MB');
+  await cfha('backup', 'restore-region', `--to=${to}`, '--set=work_mem=9MB', '--accept-loss');
   await expectNodes('15|1', /wal PG_15_\d+ cfha-former$/);
   await cfha('backup', 'restore-region', '--accept');
   await expectNodes('15|1', /wal PG_15_\d+$/);
@@ -151,7 +151,7 @@ async function replaceVolumes(old: Stage): Promise<void> {
   await cfha('upgrade-postgres', '--set=work_mem=9MB');
   await sql('insert into rows values (4)');
   await expectNodes('17|5', /wal PG_17_\d+ cfha-former$/);
-  await cfha('update', '--back');
+  await cfha('update', '--back', '--accept-loss');
   await expectNodes('15|1', /wal PG_15_\d+( cfha-abandoned-\S+)+$/);
   await cfha('update');
   await cfha('update', '--accept');

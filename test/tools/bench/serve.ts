@@ -27,7 +27,7 @@ export async function benchServe(stage: Stage, seconds: number): Promise<Report>
   // Ten connections that stay open, each with 100 requests a second.
   const load = (path: string, time: number) =>
     stage.must('admin', ['hey', '-z', `${time}s`, '-c', '10', '-q', '100', `http://${addressOf(node)}:8008${path}`]);
-  await shell(stage, node, 'systemctl -q is-active cfha-serve || cfha serve --install');
+  await shell(stage, node, 'systemctl -q is-active cfha-serve || cfha serve --install --allow 10.0.0.0/8');
   await waitUntil('the endpoint answers', async () => (await load('/primary', 5)).includes('[200]'), 120);
   const logged = await countLogLines();
   const figures: Figure[] = [];

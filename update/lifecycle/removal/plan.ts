@@ -70,6 +70,7 @@ function buildPlan(region: ReachedRegion, removal: Removal, shutdown: Pick<StepP
   return {
     summary: `remove the region ${removal.region}`,
     steps,
+    loses: shutdown.warnings.length > 0,
     wait: `from the stop until the start on ${primary}`,
     warnings: [
       ...shutdown.warnings,

@@ -71,7 +71,7 @@ export const commands: readonly Event[] = [
     waitsLike: 'none',
     play: type('pause FILE --for 10m --why work --yes', 'resume FILE --yes'),
   },
-  { name: 'clone the standby', waitsLike: 'switchover', play: type('rejoin FILE STANDBY --clone --yes') },
+  { name: 'clone the standby', waitsLike: 'switchover', play: type('rejoin FILE STANDBY --clone --accept-loss --yes') },
   { name: 'update the nodes', waitsLike: 'switchover', play: type('update FILE --command true --yes') },
   { name: 'stop and start', play: type('stop FILE --yes', 'start FILE --yes') },
   { name: 'take a backup', waitsLike: 'none', play: type('backup take FILE') },

@@ -50,7 +50,8 @@ printf 'restrict,from="10.77.0.12" ${key.trim()}\\r\\n# by hand' >.ssh/authorize
 async function collectFacts({ db1, db2, context }: Sites): Promise<PairFacts> {
   const look = async ({ run }: Release, name: string): Promise<MemberFacts> => {
     const { argv, input } = buildMemberLook(context, name);
-    return toMemberFacts(parseCallAnswer(memberLookCall, await run(withInstalledCfha(argv), { input })));
+    const answer = parseCallAnswer(memberLookCall, await run(withInstalledCfha(argv), { input }));
+    return { ...toMemberFacts(answer), streamsUnverified: false };
   };
   return builtFacts(context, { db1: await look(db1, 'db1'), db2: await look(db2, 'db2') });
 }

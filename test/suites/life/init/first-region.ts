@@ -121,7 +121,7 @@ async function loseDisk(stage: Stage, { make, attach }: Disks): Promise<void> {
     await shell(
       stage,
       standby,
-      `runuser -u postgres -- mkdir -m 700 ${directory}/pg_wal; cfha rejoin ${standby} --clone --yes`,
+      `runuser -u postgres -- mkdir -m 700 ${directory}/pg_wal; cfha rejoin ${standby} --clone --accept-loss --yes`,
     ),
   );
   await untilHealthy(stage, patienceSeconds);

@@ -57,7 +57,7 @@ export async function deploy(world: World, wishes: Partial<Shape> = {}): Promise
 
 /** Returns a region's entry in the feed file. */
 export function describeRegion({ number, address }: Database): object {
-  return { number, host: address, port, database: 'postgres', user: 'cloudforms' };
+  return { number, host: address, port, database: 'postgres', user: 'cloudforms', sslmode: 'prefer' };
 }
 
 async function startDatabase(world: World, number: number, { major, owner, tables }: Shape): Promise<Database> {

@@ -91,7 +91,18 @@ async function nameUnloggedTables(stage: Stage): Promise<void> {
     const { stdout, stderr } = await stage.on(host, argv);
     expectTablesNamed(argv.join(' '), stdout + stderr);
   }
-  const first = await stage.must(standby, ['cfha', 'switchover', '--yes']);
+  for (const [host, ...argv] of [
+    [standby, 'cfha', 'switchover'],
+    [primary, 'cfha', 'standby', primary],
+    ['admin', cfha, 'stop', region.path],
+    ['admin', cfha, 'update', region.path],
+    ['admin', cfha, 'apply', withAsyncMode(stage).region.path, '--restart'],
+  ] as const) {
+    const { code, stdout, stderr } = await stage.on(host, [...argv, '--yes']);
+    expect(code === 2 && (stdout + stderr).includes('--accept-loss'), `${argv.join(' ')}: ${code}\n${stdout}${stderr}`);
+  }
+  expect((await sql(stage, primary, 'table sessions')).trim() === '1', '--yes alone has emptied the table');
+  const first = await stage.must(standby, ['cfha', 'switchover', '--accept-loss', '--yes']);
   stage.say(first);
   expectTablesNamed('cfha switchover', first);
   await untilHealthy(stage, 120);
@@ -117,7 +128,7 @@ export const plannedChangeCases: readonly RegionCase[] = [
   },
   {
     ...common,
-    name: 'planned: each command that moves the primary names the unlogged tables',
+    name: 'planned: each command that moves the primary names the unlogged tables, and needs --accept-loss',
     labels: ['data-safety'],
     play: nameUnloggedTables,
   },

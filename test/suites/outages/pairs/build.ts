@@ -36,7 +36,7 @@ function formatSitesFile({ testbed, region }: Stage, { witnesses, failover }: Pa
     first: { host: 'db1', address: addressOf('db1') },
     second: { host: 'db2', address: addressOf('db2') },
     ...(witnesses.length > 0 && { witnesses: { secret: { file: 'witness.secret' }, hosts: witnesses.map(addressOf) } }),
-    failover,
+    failover: { ...failover, ...(witnesses.length === 0 && { automatic: true }) },
     site_login: 'create',
     ssh: { identity: testbed.layout.key },
     tls: { issue: 'internal' },
@@ -67,7 +67,7 @@ async function build(stage: Stage, kind: PairKind): Promise<void> {
   ]);
   if (kind.testbed === 'region') {
     await buildPair(testbed, 'server', kind.failover);
-    await must('db2', ['cfha', 'sites', 'rejoin', '--clone', '--yes']);
+    await must('db2', ['cfha', 'sites', 'rejoin', '--clone', '--accept-loss', '--yes']);
   } else await bootstrapServers(stage, near);
   await installApplication(stage, 'db1');
 }

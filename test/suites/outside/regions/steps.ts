@@ -125,7 +125,7 @@ const cloned: Step<Stage> = {
   name: 'the standby is cloned, and takes over in a switchover',
   play: async (stage) => {
     const primary = primaryOf(await untilHealthy(stage, 120)) ?? '';
-    await shell(stage, primary, `cfha rejoin ${stage.otherThan(primary)} --clone --yes`);
+    await shell(stage, primary, `cfha rejoin ${stage.otherThan(primary)} --clone --accept-loss --yes`);
     await untilHealthy(stage, 120);
     expectKept(await survive(stage, () => shell(stage, primary, 'cfha switchover --yes')));
     await expectVirtualIp(stage);

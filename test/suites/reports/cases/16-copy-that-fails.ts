@@ -62,7 +62,7 @@ export const cases: readonly TestbedCase[] = [
       );
       expect(words.includes('2 base backups failed'), `not after two copies: ${words}`);
       await region.sh(primary, `rm ${unreadable}`);
-      const again = await region.cfha(standby, 'rejoin', standby, '--clone', '--yes');
+      const again = await region.cfha(standby, 'rejoin', standby, '--clone', '--accept-loss', '--yes');
       expect(again.code === 0, again.text);
       await region.untilStreaming(120);
       return `After ${failed} copies it ends with COPY_FAILS and the file's name; repaired, cfha rejoin --clone brings the standby back.`;

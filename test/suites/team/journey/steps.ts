@@ -78,7 +78,7 @@ async function losePrimary({ stage, folder }: Scene): Promise<void> {
     () => stage.on(next, ['cfha', 'status']),
     (status) => /^Failover works: +yes/m.test(status.stdout) || advice.test(status.stdout),
   );
-  if (advice.test(stdout)) await folder.expectExit(0, `rejoin region.yaml ${lost} --yes`);
+  if (advice.test(stdout)) await folder.expectExit(0, `rejoin region.yaml ${lost} --accept-loss --yes`);
 }
 
 /** The three journeys of a seed share these steps. */
@@ -102,7 +102,7 @@ export const dealtSteps: readonly Step[] = [
   { name: 'pause and resume', play: type('pause FILE --for 10m --why test --yes', 'resume FILE --yes') },
   { name: 'stop and start', play: type('stop FILE --yes', 'start FILE --yes') },
   { name: 'update', play: type('update FILE --command true --yes') },
-  { name: 'clone a node', play: type('rejoin FILE NODE --clone --yes') },
+  { name: 'clone a node', play: type('rejoin FILE NODE --clone --accept-loss --yes') },
 ];
 
 /** Each journey has one of these. */
