@@ -24,6 +24,7 @@ import { expectFreeSpace, removeTree, writePrivateFile } from '../work-directory
 import { listUnfinishedDrops } from './databases.ts';
 import { createEmptyDirectories, createVersionDirectories } from './empty-directories.ts';
 import { locateRestoredData, type RecoveryPlan } from './plan.ts';
+import { tidyPreparedFiles } from './prepared-files.ts';
 import { readRestoredControl, withServer, type RestoredData } from './server.ts';
 import { readConfiguredSettings, setAutoSettingsAside } from './settings.ts';
 import { createPrivateTablespaces, type PrivateTablespaces } from './tablespaces.ts';
@@ -111,6 +112,7 @@ async function copyBackup(job: Job, plan: RecoveryPlan, tablespaces: PrivateTabl
   createVersionDirectories(data, control, tablespaces.listDirectories());
   const wal = { segments: names.filter(isSegmentName), segmentBytes: parseControlData(control).segmentBytes };
   expectTimelineStartsArchived(plan, wal);
+  await tidyPreparedFiles(job, plan, wal.segmentBytes);
   return {
     plan,
     tablespaces,

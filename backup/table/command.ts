@@ -36,14 +36,16 @@ export async function planTableRestore(job: Job, request: TableRequest): Promise
   return { plan };
 }
 
-export async function restoreTable(job: Job, request: TableRequest): Promise<0> {
+/** Exit code 3: all rows are back, but not the whole definition. */
+export async function restoreTable(job: Job, request: TableRequest): Promise<0 | 3> {
   await expectPrimary(job);
   const names = await resolveNames(job, request);
   if (request.target === undefined) await completeSegment(job);
   const points = listPoints(job, request, names);
-  for (let isDone = false; !isDone;)
-    isDone = await restoreFromPoint(job, { names, point: (await points.next()).value, oids: request.oids });
-  return 0;
+  for (;;) {
+    const copied = await restoreFromPoint(job, { names, point: (await points.next()).value, oids: request.oids });
+    if (copied !== undefined) return copied.isWhole ? 0 : 3;
+  }
 }
 
 const locateWork = (job: Job): string => buildScratchPath(job, 'cfha-temporary');
@@ -56,8 +58,8 @@ async function expectPrimary(job: Job): Promise<void> {
 
 type Wanted = { readonly names: TableNames; readonly point: Point; readonly oids: TableOids | undefined };
 
-/** Returns false if the data at that point lack the wanted table. */
-function restoreFromPoint(job: Job, wanted: Wanted): Promise<boolean> {
+/** Returns undefined if the data at that point lack the wanted table. */
+function restoreFromPoint(job: Job, wanted: Wanted): Promise<CopiedTable | undefined> {
   const { names, point } = wanted;
   job.progress(`restoring up to ${point.says}`);
   return withWorkDirectory(locateWork(job), async (work) => {
@@ -67,7 +69,7 @@ function restoreFromPoint(job: Job, wanted: Wanted): Promise<boolean> {
         if (loggedLosses.length > 0)
           throw new OperationalError(`the restore is incomplete: ${loggedLosses.join('; ')}`);
         const table = await chooseTable({ job, data: locateRestoredData(plan), names }, point, wanted.oids);
-        if (table === undefined) return false;
+        if (table === undefined) return undefined;
         const copied = await copyFromServer(job, plan, { ...wanted, table });
         job.print(formatResult(copied, { ...wanted, table }), {
           database: names.database,
@@ -82,9 +84,9 @@ function restoreFromPoint(job: Job, wanted: Wanted): Promise<boolean> {
           omitted_sql: listStatements(copied),
           warnings: copied.warnings,
         });
-        return true;
+        return copied;
       },
-      afterwards: (isDone) => Promise.resolve(isDone),
+      afterwards: (copied) => Promise.resolve(copied),
     });
   });
 }

@@ -35,6 +35,8 @@ import {
 export type CopiedTable = {
   readonly rows: number;
   readonly hasChildren: boolean;
+  /** False if anything is omitted, or if something that the table uses has changed. */
+  readonly isWhole: boolean;
   readonly omitted: readonly Omission[];
   readonly warnings: readonly string[];
 };
@@ -64,12 +66,8 @@ export async function copyTable(servers: Servers, oid: number, restored: TableNa
     throw error;
   });
   const schemas = { building: schema, destination: restored.schemaSql };
-  return {
-    rows,
-    hasChildren,
-    omitted: [...ofSchema, ...losses, ...ties].map((one) => finishOmission(one, schemas)),
-    warnings,
-  };
+  const omitted = [...ofSchema, ...losses, ...ties].map((one) => finishOmission(one, schemas));
+  return { rows, hasChildren, isWhole: omitted.length + dependencies.changes.length === 0, omitted, warnings };
 }
 
 /** Returns the original database's `value` if that of the live one differs. */

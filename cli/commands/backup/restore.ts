@@ -136,7 +136,7 @@ export const restoreTableDeclaration = declareCommand({
     ['cfha backup restore-table vms --to "10 minutes ago" --as vms_before', 'after a wrong DELETE or UPDATE'],
     ['cfha backup restore-table vms --to 3/A1000060 --oid 16384/16502', 'choose a candidate of an ambiguous name'],
   ],
-  exitCodes: jobExitCodes,
+  exitCodes: { ...jobExitCodes, 3: 'all rows are back, but a part of the definition is missing or has changed' },
   resolveTimes: ({ to, droppedBefore }) => ({
     ...(to && { to: formatTarget(to) }),
     ...(droppedBefore && { 'dropped-before': formatTime(droppedBefore.atMs, droppedBefore.micros) }),

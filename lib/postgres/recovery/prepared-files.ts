@@ -18,7 +18,7 @@ const fullIdPattern = /^[0-9A-F]{16}$/;
 /** `first`: the segment in which the recovery begins. `timeline`: its first eight digits. */
 type Label = Readonly<{ first: string; timeline: string; checkpoint: Lsn }>;
 
-function parseLabel(label: string): Label {
+export function parseLabel(label: string): Label {
   const [, first = '', timeline = '', location = ''] =
     /\(file ((\w{8})\w{16})\)\nCHECKPOINT LOCATION: (\S+)/.exec(label) ?? [];
   const checkpoint = parseLsn(location);

@@ -21,19 +21,28 @@ type TableCommand = Readonly<{
   listChoices: (says: RegExp, ...words: readonly string[]) => Promise<readonly (readonly string[])[]>;
 }>;
 
+function selectExitCode(json: string): number {
+  const { omitted, warnings } = JSON.parse(json) as RestoredTable;
+  return omitted.length > 0 || warnings.some((one) => one.startsWith('Check what the table uses')) ? 3 : 0;
+}
+
 export function openTableCommand(world: World, server: Instance): TableCommand {
-  const run = async (code: number, words: readonly string[], says: RegExp): Promise<string> => {
+  const run = async (
+    code: number | ((found: string) => number),
+    words: readonly string[],
+    says: RegExp,
+  ): Promise<string> => {
     const { child, output, ended } = startJob(world, server, ['backup', 'restore-table', ...words]);
     await ended;
     const [found] = says.exec(output()) ?? [];
     assert(
-      child.exitCode === code && found !== undefined,
+      found !== undefined && child.exitCode === (typeof code === 'number' ? code : code(found)),
       `${words.join(' ')}: exit code ${String(child.exitCode)}\n${output()}`,
     );
     return found;
   };
   return {
-    restore: async (...words) => JSON.parse(await run(0, [...words, '--json'], /^\{.*/m)) as RestoredTable,
+    restore: async (...words) => JSON.parse(await run(selectExitCode, [...words, '--json'], /^\{.*/m)) as RestoredTable,
     findDrop: (...words) => run(0, [...words, '--plan'], /(?<=DROP at )\S+ \S+/),
     refuse: async (says, ...words) => {
       await run(1, words, says);

@@ -33,6 +33,7 @@ async function restoreDroppedTable(world: World): Promise<void> {
   await expectOnlyPlan({ servers: [primary] }, argv, /marker.*DROP at 20.*public.rows_restored/);
   await expectJob(world, primary, {
     run,
+    code: 3,
     says: /has the 2 rows .* dropped at 20[^]*Not restored:\n- view public.recent\n\n-- .*\n.*create view public.recent as[^]*FROM public.rows_restored;/,
   });
   await expectJob(world, primary, { run, code: 1, says: /public.rows_restored exists/ });

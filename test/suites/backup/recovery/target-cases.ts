@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import {
   addServer,
   archiveAll,
+  asPostgres,
   expectJob,
   failOver,
   readValue,
@@ -91,7 +92,36 @@ async function restorePreparedTransaction(world: World): Promise<void> {
     assert(!existsSync(join(data, 'pg_wal', file)), `${file} is left, and a region would archive it`);
 }
 
+/** A checkpoint writes the file of each prepared transaction, so the backup gets some that are newer than its start. */
+async function restorePreparedDuringBackup(world: World): Promise<void> {
+  const primary = await startPrimary(world, 'autovacuum = off\nmax_prepared_transactions = 2000');
+  // The copy reads the directory in any order, so some of these files delay it before pg_twophase.
+  asPostgres('truncate', '--size=15M', ...Array.from({ length: 40 }, (_, n) => join(primary.data, `ballast-${n}`)));
+  const backup = { isRunning: true };
+  const taken = take(world, primary).finally(() => (backup.isRunning = false));
+  let count = 0;
+  while (backup.isRunning) {
+    await sql(primary, `begin; insert into rows values (7); prepare transaction '${count++}'`);
+    await sql(primary, 'checkpoint');
+  }
+  await taken;
+  const { to } = await addRow(primary);
+  await addRow(primary);
+  await archiveAll(primary);
+  const commits = Array.from({ length: count }, (_, id) => `commit prepared '${id}'`);
+  const found = await queryRestore(world, primary, {
+    to,
+    queries: [...commits, 'select count(*) from rows where n = 7'],
+  });
+  assert.equal(found.trim().split('\n').at(-1), `${count}`);
+}
+
 export const targetCases: readonly Case<World>[] = [
+  {
+    level: 'full',
+    name: 'a restore has the transactions that were prepared during the backup',
+    play: restorePreparedDuringBackup,
+  },
   {
     level: 'full',
     name: 'a restore to a time before DROP DATABASE has that database',

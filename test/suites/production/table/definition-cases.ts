@@ -143,7 +143,7 @@ async function pasteOmissions(stage: Stage): Promise<void> {
   await run(
     `drop schema beside, "it's" cascade; drop role clerk; drop type state; drop collation sorting; drop function twice`,
   );
-  const output = await expectJob(stage, primary, { run: `backup restore-table ${table} --as=${table}` });
+  const output = await expectJob(stage, primary, { run: `backup restore-table ${table} --as=${table}`, code: 3 });
   await run(lostObjects + output.slice(output.indexOf('\n-- ')));
   assert.equal(await dumpDatabase(primary), before);
 }
@@ -158,6 +158,7 @@ async function pasteHierarchies(stage: Stage): Promise<void> {
   assert.equal(await run('select tableoid::regclass, n from "partitioned_Split_restored"'), '"Split_restored_two"|1');
   await expectJob(stage, primary, {
     run: 'backup restore-table rows --as=rows',
+    code: 3,
     says: /0 rows .* without the rows of its child tables/,
   });
   await run((await restore('child')).omitted_sql.join('\n'));
