@@ -1,5 +1,6 @@
 // Gives a node without data a verified copy of the primary, with its tablespaces and its WAL volume. The calls run as
 // the service user. Between `discardFirstCloneCall` and `firstCloneCall`, the caller makes an empty directory.
+import { existsSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
 import { z } from 'zod';
 import { isExecutableFile } from '../../lib/host/files/disk.ts';
@@ -12,9 +13,10 @@ import {
   resolvePath,
 } from '../../lib/host/files/tree.ts';
 import { defineNodeCall, type NodeTools } from '../../lib/host/node-calls/call.ts';
-import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Argv, type Result } from '../../lib/host/processes/exec.ts';
 import { runTiedToProcess } from '../../lib/host/processes/spawn.ts';
 import { maxStallHours } from '../../lib/jobs/programs.ts';
+import { expectSuccess } from '../../lib/postgres/client/libpq/stderr.ts';
 import { addFixedSettings } from '../../lib/postgres/client/session-settings.ts';
 import {
   addTablespaceMappings,
@@ -22,6 +24,7 @@ import {
   parseSourceSize,
   sourceSizeSql,
   verifyBackupArgv,
+  failOnSkippedLink,
 } from '../../lib/postgres/data/base-backup.ts';
 import { isWithin } from '../../lib/postgres/data/layout.ts';
 import { canKeep, checkCopy } from './clone-room.ts';
@@ -75,7 +78,11 @@ export const firstCloneCall = defineNodeCall({
     const volume = selectWalVolume(theirWal, clone.data, say);
     try {
       const argv = addTablespaceMappings(cloneArgv(bindir, conninfo, copy), stageCopy(clone));
-      await runToEnd('pg_basebackup', argv, say);
+      const copied = await runToEnd('pg_basebackup', argv, say);
+      expectSuccess(
+        'pg_basebackup',
+        failOnSkippedLink(copied, (path) => existsSync(`${copy}/${path}`)),
+      );
       const hasWaldump = isExecutableFile(`${bindir}/pg_waldump`);
       await runToEnd('pg_verifybackup', verifyBackupArgv(`${bindir}/pg_ctl`, copy, hasWaldump), say);
       if (volume !== undefined) {
@@ -108,7 +115,7 @@ function selectWalVolume(theirs: string | null, data: string, say: NodeTools['sa
 }
 
 /** The program ends with this process, so that it never writes into the copy of a later run. */
-async function runToEnd(program: string, argv: Argv, say: NodeTools['say']): Promise<void> {
+async function runToEnd(program: string, argv: Argv, say: NodeTools['say']): Promise<Result> {
   let rest = '';
   const onErrorOutput = (text: string): void => {
     const lines = `${rest}${text}`.split('\n');
@@ -116,7 +123,9 @@ async function runToEnd(program: string, argv: Argv, say: NodeTools['say']): Pro
     lines.forEach((line) => say(line));
   };
   const never = new AbortController().signal;
-  const { code, failure } = await runTiedToProcess({ argv, env, onErrorOutput }, never, maxStallHours);
+  const result = await runTiedToProcess({ argv, env, onErrorOutput }, never, maxStallHours);
+  const { code, failure } = result;
   if (rest !== '') say(rest);
   if (code !== 0) throw new OperationalError(`${program}: ${failure ?? `exit code ${String(code)}`}`);
+  return result;
 }

@@ -22,6 +22,7 @@ import {
   verifyBackupArgv,
   serverVersionArgv,
   type SourceSize,
+  failOnSkippedLink,
 } from '../../lib/postgres/data/base-backup.ts';
 import { runControlData, type ServerPrograms } from '../../lib/postgres/data/controldata.ts';
 import {
@@ -161,7 +162,10 @@ export async function takeVerifiedBackup(
   try {
     // New files inherit the SELinux type of their directory.
     await setSelinuxType(copy, 'data', asOwner);
-    const copied = await run(addTablespaceMappings(argv, await stageTablespaces(replacement, source)));
+    const result = await run(addTablespaceMappings(argv, await stageTablespaces(replacement, source)));
+    const copied = failOnSkippedLink(result, (path) =>
+      asServiceUser(replacement.user, () => exists(`${copy}/${path}`)),
+    );
     await setSelinuxType(`${copy}/log`, 'log', asOwner);
     const failed =
       copied.code !== 0

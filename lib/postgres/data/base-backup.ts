@@ -103,6 +103,18 @@ export function verifyBackupArgv(pgctl: string, copy: string, hasWalDump: boolea
   return [`${dirname(pgctl)}/pg_verifybackup`, '--exit-on-error', ...(hasWalDump ? [] : ['--no-parse-wal']), copy];
 }
 
+/**
+ * pg_basebackup follows only pg_wal and the links in pg_tblspc. For any other link it prints a warning with the path,
+ * and succeeds without the data behind it. Returns the result as a failure if the copy lacks such a path.
+ */
+export function failOnSkippedLink(result: Result, isCopied: (path: string) => boolean): Result {
+  const paths = result.stderr.match(/\.\/(base|global|pg_xact|pg_multixact|pg_twophase|pg_tblspc)\b[\w./]*/g) ?? [];
+  const skipped = result.code === 0 ? paths.find((path) => !isCopied(path)) : undefined;
+  if (skipped === undefined) return result;
+  const error = `error: the copy lacks ${skipped}, a symbolic link on the source. Put its target in its place`;
+  return { ...result, code: 1, stderr: `pg_basebackup: ${error}\n` };
+}
+
 export type CopiedBytes = { readonly done: number; readonly total: number };
 
 /**

@@ -1,9 +1,14 @@
 // Copies a running server by a base backup (`postgres.source.clone`).
+import { existsSync } from 'node:fs';
 import { removeFile } from '../../../../lib/host/files/tree.ts';
 import { keepFilesPrivate } from '../../../../lib/host/files/umask.ts';
 import { defineNodeCall } from '../../../../lib/host/node-calls/call.ts';
 import { OperationalError } from '../../../../lib/host/processes/exec.ts';
-import { baseBackupOptions, formatTablespaceMapping } from '../../../../lib/postgres/data/base-backup.ts';
+import {
+  baseBackupOptions,
+  failOnSkippedLink,
+  formatTablespaceMapping,
+} from '../../../../lib/postgres/data/base-backup.ts';
 import { runSql, tryClient, trySql, type Client } from '../clients.ts';
 import { expectSuccess, runProgram, writePrivateFile } from '../programs.ts';
 import { remarksSchema, type Remark } from '../remarks.ts';
@@ -57,7 +62,8 @@ export const cloneSourceCall = defineNodeCall({
       formatTablespaceMapping(one.location, stageLocation(request.destination, one, remarks)),
     );
     const backup = ['pg_basebackup', '-D', data, ...baseBackupOptions.clone(), ...mappings] as const;
-    expectSuccess(await withRoom(data, (signal) => tryClient(source, '', backup, { signal })));
+    const copied = await withRoom(data, (signal) => tryClient(source, '', backup, { signal }));
+    expectSuccess(failOnSkippedLink(copied, (path) => existsSync(`${data}/${path}`)));
     await runProgram([`${bindir}/pg_verifybackup`, '--quiet', '--exit-on-error', '--no-parse-wal', data]);
     removeFile(`${data}/backup_manifest`);
     writePrivateFile(`${data}/${sourceSettingsName}`, [await readServerSettings(source, login.stdout.trim() === 'on')]);

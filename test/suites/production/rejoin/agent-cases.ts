@@ -1,7 +1,7 @@
 // The agent makes a former primary with the production database a standby again, by a rewind or a clone. Bootstrap
 // clones a bare node.
 import { execFileSync } from 'node:child_process';
-import { existsSync, readdirSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, realpathSync, renameSync, rmSync, writeFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { callWith } from '../../../../lib/host/node-calls/call.ts';
 import { localExec } from '../../../../lib/host/processes/local.ts';
@@ -91,6 +91,16 @@ async function rejoin(stage: Stage, method: Method, wal?: WalPlace): Promise<voi
   await expectSameContent(primary, former);
 }
 
+async function failCloneOfLinkedDatabase(stage: Stage): Promise<void> {
+  const pair = await diverge(stage);
+  const oid = await runScript(pair.primary, "SELECT oid FROM pg_database WHERE datname = 'template1'");
+  const [folder, moved] = [join(pair.primary.data, 'base', oid), join(pair.primary.folder, 'moved')];
+  renameSync(folder, moved);
+  symlinkSync(moved, folder);
+  const agent = await placeAgent(stage, pair, { rejoin: 'clone', repuser: 'cloner' });
+  expectStart(await agent.start([pair.former.folder]), 'fails', new RegExp(`the copy lacks ./base/${oid}`));
+}
+
 async function refuseCloneOverMount(stage: Stage): Promise<void> {
   const agent = await placeAgent(stage, await diverge(stage, 'mount'), { rejoin: 'clone' });
   expectStart(await agent.start([]), 'fails', /CLONE_REFUSED.*pg_wal is a mount point/);
@@ -160,6 +170,11 @@ async function cloneBareNode(stage: Stage): Promise<void> {
 }
 
 export const agentCases: readonly ProductionCase[] = [
+  {
+    name: 'rejoin: a clone fails if it would lack a linked database',
+    level: 'release',
+    play: failCloneOfLinkedDatabase,
+  },
   {
     name: 'rewind: a former primary gets the full content, and keeps its volumes',
     level: 'default',
