@@ -24,7 +24,7 @@ export function declareSshKeys(path: z.ZodType<string, string>, user: string) {
     known_hosts: key(
       path.optional(),
       'file that must contain the key of each host',
-      'a new key is accepted, unless ssh_config has `StrictHostKeyChecking yes`; a changed key is always refused',
+      'at a terminal ssh asks about a new key; elsewhere it is accepted, unless ssh_config has `StrictHostKeyChecking yes`; a changed key is always refused',
     ),
   } satisfies Record<keyof SshSettings, z.ZodType>).prefault({});
 }

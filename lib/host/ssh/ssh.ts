@@ -1,10 +1,10 @@
 // Builds the command lines that run programs on other hosts with OpenSSH.
-import { spawnSync } from 'node:child_process';
 import { readSshEnvironment } from './environment.ts';
 import type { Argv, Invocation } from '../processes/exec.ts';
 import type { CommandWithInputFile } from '../processes/local.ts';
 import { formatCommandLine, buildEnvArgv } from '../processes/shell.ts';
 import { formatSshPath, listPathVariables } from './ssh-paths.ts';
+import { selectHostKeyChecking } from './host-keys.ts';
 
 /** The settings under `ssh` in the configuration file of a region or of a pair of sites. */
 export type SshSettings = {
@@ -12,8 +12,8 @@ export type SshSettings = {
   readonly port: number;
   readonly identity?: string | undefined;
   /**
-   * A known_hosts file that must contain the host's key. Without such a file, a new key is accepted, unless ssh_config
-   * forbids that. A changed key is never accepted.
+   * A known_hosts file that must contain the host's key. Without such a file, host-keys.ts decides about a new key.
+   * A changed key is never accepted.
    */
   readonly known_hosts?: string | undefined;
 };
@@ -70,7 +70,8 @@ export function sshArgv(target: SshTarget, controlPath: string, remote: readonly
     ControlPersist: '60',
     LogLevel: 'ERROR',
     ...noForwardingOptions,
-    StrictHostKeyChecking: selectHostKeyChecking(target),
+    StrictHostKeyChecking:
+      target.known_hosts === undefined ? selectHostKeyChecking(buildDestinationOptions(target)) : 'yes',
     ...(target.known_hosts === undefined
       ? {}
       : { UserKnownHostsFile: formatSshPath('UserKnownHostsFile', target.known_hosts) }),
@@ -103,31 +104,6 @@ function listVariableWords(values: readonly string[]): readonly [] | Argv {
 
 function buildDestinationOptions({ configFile, port, user, address }: SshTarget): string[] {
   return [...(configFile === undefined ? [] : ['-F', configFile]), '-p', String(port), '-l', user, '--', address];
-}
-
-const hostKeyCheckingCache = new Map<string, 'yes' | 'accept-new'>();
-
-/**
- * Returns the value for StrictHostKeyChecking: `yes` with a known_hosts file or if ssh_config requires it, otherwise
- * `accept-new`. ssh's default, `ask`, also becomes `accept-new`, because cfha cannot answer a prompt.
- */
-function selectHostKeyChecking(target: SshTarget): 'yes' | 'accept-new' {
-  if (target.known_hosts !== undefined) return 'yes';
-  const words = buildDestinationOptions(target);
-  const key = words.join(' ');
-  const found = hostKeyCheckingCache.get(key) ?? readHostKeyChecking(words);
-  hostKeyCheckingCache.set(key, found);
-  return found;
-}
-
-function readHostKeyChecking(words: readonly string[]): 'yes' | 'accept-new' {
-  const { stdout } = spawnSync('ssh', ['-G', ...words], {
-    cwd: '/',
-    encoding: 'utf8',
-    env: readSshEnvironment(),
-    timeout: 10_000,
-  });
-  return /^stricthostkeychecking (true|yes)$/m.test(stdout) ? 'yes' : 'accept-new';
 }
 
 /**

@@ -4,8 +4,14 @@ import { runSuite } from '../../harness/suite/suite.ts';
 import { refuseWrongFencing } from './fencing.ts';
 import { buildFromLeastFile, buildFromRequiredFlags } from './new-region.ts';
 import { upgradeAndHarden } from './running-region.ts';
+import { meetStrangers } from './strangers.ts';
 
 const cases: readonly RegionCase[] = [
+  {
+    name: 'a new host key is asked about, and the endpoint tells others only the health',
+    level: 'release',
+    play: meetStrangers,
+  },
   {
     name: 'fencing that names strangers or logs in by HTTP is refused, and an unproved one is not green',
     level: 'release',
