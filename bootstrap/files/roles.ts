@@ -32,19 +32,6 @@ export function findOwnerSuperuserKey({ postgres: { database, roles } }: RegionS
   return roles.find(({ name }) => name === database.owner)?.superuser;
 }
 
-/**
- * Returns the region file with which the first instance gets its roles. ManageIQ's replication code needs a superuser.
- * The preset grants that only where all roles are new. The owner in a running region, a backup or a source gains it by
- * an explicit key alone.
- */
-export function addNewOwnerRights(spec: RegionSpec): RegionSpec {
-  const { application, source, database } = spec.postgres;
-  const bringsRoles = source !== undefined && source.dump_file === undefined;
-  if (application !== 'manageiq' || bringsRoles) return spec;
-  const roles = spec.postgres.roles.map((role) => (role.name === database.owner ? { superuser: true, ...role } : role));
-  return { ...spec, postgres: { ...spec.postgres, roles } };
-}
-
 /** Returns the application's database and `postgres.databases`. */
 export function listDatabases({ postgres: { database, databases } }: RegionSpec): WantedDatabase[] {
   const { name, owner, extensions } = database;

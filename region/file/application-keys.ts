@@ -18,7 +18,7 @@ export function addApplicationKeys(file: unknown): unknown {
  * file sees them.
  */
 export function spellOutManageiqKeys(postgres: UntypedMapping): UntypedMapping {
-  const roles = [{ name: toMapping(postgres['database'])['owner'], superuser: true }];
+  const roles = [{ name: toMapping(postgres['database'])['owner'], superuser: false }];
   return addManageiqKeys({ ...postgres, application: 'manageiq', roles });
 }
 

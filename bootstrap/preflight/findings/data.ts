@@ -100,8 +100,14 @@ function describeOtherInstance(
     : `another database system: its system identifier differs from that on ${layout.first.name}`;
 }
 
-/** The default for the free disk space that is required for a new PostgreSQL instance and its WAL, in bytes. */
-const defaultRequiredFreeBytes = 2 * 2 ** 30;
+/** The free bytes that a new instance needs unless `postgres.space` is set. */
+const defaultDataBytes = 2 * 2 ** 30;
+
+/** What `max_wal_size` and `max_slot_wal_keep_size` allow by default. */
+const defaultWalBytes = 5 * 2 ** 30;
+
+const computeWantedBytes = ({ space, wal }: RegionSpec['postgres']): number =>
+  parseSize(space ?? '') ?? defaultDataBytes + (wal === undefined ? defaultWalBytes : 0);
 
 /** Returns the findings about the file system that will hold the data directory: space, type, read-only. */
 export function listSpaceFindings(
@@ -109,7 +115,7 @@ export function listSpaceFindings(
   host: string,
   { free, kind, readOnly, at }: DiskSpace,
 ): Message[] {
-  const wanted = parseSize(postgres.space ?? '') ?? defaultRequiredFreeBytes;
+  const wanted = computeWantedBytes(postgres);
   return [
     ...(readOnly ? [{ code: 'DATA_READ_ONLY', host, at } as const] : []),
     ...(kind === 'tmpfs' || kind === 'ramfs' ? [{ code: 'DATA_IN_MEMORY', host, at } as const] : []),

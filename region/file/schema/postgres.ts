@@ -24,7 +24,10 @@ import {
   serverPath,
   text,
   valueList,
+  registerExpectedValue,
 } from '../../../lib/config-file/values.ts';
+
+const lagText = 'a size, such as 16MB, or none';
 
 const replicationSchema = mapping({
   mode: key(
@@ -33,7 +36,10 @@ const replicationSchema = mapping({
     'sync',
   ),
   max_lag: key(
-    z.union([oneOf(['none']), megabytes([1, 1_048_576])], { error: 'a size, such as 16MB, or none' }).optional(),
+    registerExpectedValue(
+      z.union([oneOf(['none']), megabytes([1, 1_048_576])], { error: lagText }),
+      lagText,
+    ).optional(),
     'with `async`: a standby that lacks more WAL is promoted only by `cfha failover --accept-loss`; `none` lifts the limit',
     '16MB',
   ),
@@ -157,7 +163,11 @@ export const postgresSchema = mapping({
     'memory from which cfha derives `shared_buffers` and three more settings; auto: that of the smallest node ([memory](build/memory-and-wal-disk.md#memory))',
     'PostgreSQL’s defaults',
   ),
-  space: key(sizeSchema.optional(), 'disk space that the data need; the preflight warns if there is less', '2 GB'),
+  space: key(
+    sizeSchema.optional(),
+    'disk space that the data and their WAL need; the preflight warns if there is less',
+    '7 GB; 2 GB with `postgres.wal`',
+  ),
   port: forService(key(integer(1024, 65535).default(5432), 'port', '5432')),
   locale: key(
     text('the name of a locale, such as C.UTF-8', /^[A-Za-z0-9_.@-]+$/).default('C.UTF-8'),
@@ -175,7 +185,7 @@ export const postgresSchema = mapping({
   ),
   application: key(
     oneOf(['manageiq']).optional(),
-    'preset for an application: `manageiq` has the appliance’s settings, and makes the owner in a new region a superuser ([ManageIQ](build/manageiq.md#the-preset))',
+    'preset for an application: `manageiq` has the appliance’s settings, and lets the owner create databases ([ManageIQ](build/manageiq.md#the-preset))',
     'no preset',
   ),
   clients: key(

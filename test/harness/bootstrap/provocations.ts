@@ -291,7 +291,7 @@ const disks: readonly Provocation[] = [
     by: 'a volume in memory',
     says: 'db2: /var/lib/postgresql, the location of the data, is in memory (tmpfs)',
   },
-  { code: 'SPACE_SHORT', by: '16 MB', says: 'db2: /var/lib/postgresql has 16 MB free, but the data need 2 GB' },
+  { code: 'SPACE_SHORT', by: '16 MB', says: 'db2: /var/lib/postgresql has 16 MB free, but the data need 7 GB' },
   {
     code: 'PORTS_UNTRIED',
     by: 'a test that does not start',

@@ -23,7 +23,7 @@ import { expectNotes, makeMove, startSource, type Move } from '../../harness/pro
 import { mountVolume, type ProductionCase, type Stage } from '../../harness/production/stage.ts';
 
 /** A dump has neither open transactions nor the positions of subscriptions. */
-const notInDumps = [/^prepared transaction /, /^origin of subscription /];
+const notInDumps = [/^origin of subscription /];
 
 const only = (...wanted: readonly (typeof features)[number][]) =>
   ({ with: wanted, without: features.filter((one) => !wanted.includes(one)), archives: false }) as const;
@@ -72,16 +72,19 @@ async function byDump(stage: Stage): Promise<void> {
     from,
     'ALTER DATABASE shop SET default_transaction_read_only = on; GRANT CREATE ON TABLESPACE late TO clerk',
   );
-  const [move, content] = [makeMove(stage, { dump: from.login }), await readContent(from)];
+  const move = makeMove(stage, { dump: from.login });
+  if (from.combination.features.includes('prepared transactions')) {
+    expectNotes(await move.preflight(), [/^SOURCE_UNUSABLE.*a dump would lose: .*in doubt in shop/]);
+    await runScript(from, "COMMIT PREPARED 'in doubt'; COMMIT PREPARED 'rolling';");
+  }
+  const content = await readContent(from);
   const has = (feature: (typeof features)[number], note: RegExp) =>
     from.combination.features.includes(feature) ? [note] : [];
-  const prepared = has('prepared transactions', /not get these prepared transactions: .*in doubt in shop/);
-  expectNotes(await expectAccepted(move), [...prepared, ...has('closed database', /closed databases.*: closed_year/)]);
+  expectNotes(await expectAccepted(move), has('closed database', /closed databases.*: closed_year/));
   await move.endBefore(/^rename/);
   expectNotes(await move.runGuarded(), [
     /read_only = on for: .*all roles in shop/,
     /tablespaces in other directories: .*late comer is now .*late comer\/region-dc1[,.]/,
-    ...prepared,
     ...has('subscriptions', /not get the positions of these subscriptions: .*branch_1 in shop/),
     ...has('limits', /not get the source’s values of these settings: .*TimeZone/),
   ]);

@@ -17,7 +17,7 @@ import {
   startServerArgv,
   stopServerArgv,
 } from './standby-data.ts';
-import { addNewOwnerRights, findOwnerSuperuserKey, formatRolesAndDatabasesSql } from '../../../files/roles.ts';
+import { findOwnerSuperuserKey, formatRolesAndDatabasesSql } from '../../../files/roles.ts';
 import { findSourceLocation } from '../../../../region/file/schema.ts';
 import type { PrivateServer } from '../../../files/source/clients.ts';
 import { analyzeCall } from '../../../files/source/statistics.ts';
@@ -181,7 +181,7 @@ function listDatabaseCommands(context: RegionContext, folder: string): Command[]
     ...before,
     {
       ...buildFirstNodeCommand(context, 'create roles and databases', runSqlArgv(context, socket)),
-      input: formatRolesAndDatabasesSql(addNewOwnerRights(spec), verifiers, { keepsVerifiers: isCutover }),
+      input: formatRolesAndDatabasesSql(spec, verifiers, { keepsVerifiers: isCutover }),
     },
     ...after,
     buildFirstNodeCommand(context, 'stop the new instance', stopServerArgv(context, folder)),
@@ -217,7 +217,7 @@ function listSourceCommands(context: RegionContext, data: string): SourceCommand
   if (source === undefined) return { before: [], after: [] };
   if (source.dump !== undefined) return { before: [...buildCopyCommands(context).load, analyze], after: [] };
   if (source.dump_file !== undefined) {
-    const staysSuperuser = findOwnerSuperuserKey(addNewOwnerRights(spec)) === true;
+    const staysSuperuser = findOwnerSuperuserKey(spec) === true;
     const restored = { file: source.dump_file, database: database.name, owner: database.owner, staysSuperuser };
     const restore = buildGoalCall(restoreFileCall, { server, user: serviceUser, ...restored });
     return { before: [], after: [{ on, summary: `restore ${source.dump_file}`, ...restore }, analyze] };

@@ -7,7 +7,6 @@ type Wording = readonly [what: string, remedy: string];
 
 // prettier-ignore
 const wordingByRemark: Readonly<Record<string, Wording>> = {
-  'lost prepared transaction': ['these prepared transactions', 'Commit them or roll them back at the source before the move. A later COMMIT PREPARED changes only the source'],
   'lost invalid database': ['these databases, whose DROP DATABASE was interrupted', 'No client can connect to them at the source either'],
   'lost tablespace': ['these tablespaces, so their tables are in the data directory', 'To keep them, create their directories for the user postgres on all nodes before the move'],
   'lost superuser password': ['the password of the role', 'If clients log in as this role, set its password on the primary: sudo -u postgres psql -c \'\\password\''],
@@ -43,7 +42,7 @@ const wordingByRemark: Readonly<Record<string, Wording>> = {
 
 const mostNames = 20;
 
-function formatNames(names: readonly string[]): string {
+export function formatNames(names: readonly string[]): string {
   const shown = names.slice(0, mostNames).map((name) => name.replaceAll(/\p{Cc}/gu, '?').slice(0, 500));
   return shown.join(', ') + (names.length > mostNames ? ` and ${String(names.length - mostNames)} more` : '');
 }

@@ -15,7 +15,7 @@ import type { Message } from '../../../../region/messages.ts';
 import { findSourceLocation } from '../../../../region/file/schema.ts';
 import { listDowntimeNotes } from './downtime.ts';
 import { listRefusedLoginNotes } from './logins.ts';
-import { listRemarkNotes } from './move-notes.ts';
+import { formatNames, listRemarkNotes } from './move-notes.ts';
 
 /** `places`: for each node, the result of `measurePlaces`. */
 export type PlacementInspection = {
@@ -25,15 +25,7 @@ export type PlacementInspection = {
 
 /** The kinds of an inventory's `may` lines that each way never carries. */
 const lostKinds: Readonly<Record<PlacedWay, readonly string[]>> = {
-  dump: [
-    'prepared transaction',
-    'invalid database',
-    'superuser password',
-    'slot',
-    'subscription',
-    'invalid index',
-    'row OIDs',
-  ],
+  dump: ['invalid database', 'superuser password', 'slot', 'subscription', 'invalid index', 'row OIDs'],
   clone: ['slot', 'unlogged table'],
   tar: [],
   in_place: [],
@@ -70,11 +62,26 @@ export function listPlacementFindings(context: RegionContext, { source, places }
  * A base backup cannot move a tablespace that has no link, and no standby can have one inside the region's data
  * directory.
  */
-function listObstacles(way: PlacedWay, { obstacles, tablespaces }: SourcePlacement, data: string): readonly string[] {
+function listObstacles(
+  way: PlacedWay,
+  { obstacles, tablespaces, losable }: SourcePlacement,
+  data: string,
+): readonly string[] {
   const unmoved = tablespaces.filter(
     ({ location }) => way === 'in_place' || (way === 'clone' && !location.startsWith('/')),
   );
-  return [...obstacles, findInnerTablespace(data, unmoved) ?? []].flat();
+  return [
+    ...obstacles,
+    findInnerTablespace(data, unmoved) ?? [],
+    way === 'dump' ? describePrepared(losable) : [],
+  ].flat();
+}
+
+/** The source has promised to commit these, and a dump cannot carry them. */
+function describePrepared(losable: SourcePlacement['losable']): readonly string[] {
+  const names = losable.flatMap(({ kind, name }) => (kind === 'prepared transaction' ? name : []));
+  if (names.length === 0) return [];
+  return [`has prepared transactions, which a dump would lose: ${formatNames(names)}. Commit them or roll them back`];
 }
 
 export function listPlaceFindings(

@@ -23,8 +23,7 @@ async function listNotes(context: RegionContext): Promise<string[]> {
 async function buildNewRegions(world: World): Promise<void> {
   const [empty, restored] = [addRegion(world), addRegion(world)];
   await buildRegion(contextOf(empty, preset));
-  assert(await isOwnerSuperuser(empty));
-  assert.deepEqual(await listNotes(contextOf(empty, preset)), []);
+  assert.equal(await isOwnerSuperuser(empty), false);
   await expectSettings(empty, {
     max_worker_processes: '15',
     max_logical_replication_workers: '10',
@@ -33,7 +32,7 @@ async function buildNewRegions(world: World): Promise<void> {
   });
   const file = join(empty.folder, 'vmdb.dump');
   asPostgres(join(empty.bindir, 'pg_dump'), '-h', empty.folder, '-Fc', '-f', file, 'vmdb_production');
-  await buildRegion(contextOf(restored, { ...preset, source: { dump_file: file } }));
+  await buildRegion(contextOf(restored, { ...withKey(true), source: { dump_file: file } }));
   assert(await isOwnerSuperuser(restored));
 }
 
@@ -97,7 +96,7 @@ async function readLimits(): Promise<void> {
 export const presetCases: readonly Case<World>[] = [
   {
     level: 'full',
-    name: 'F1 S8 the preset gives a new region a superuser and the appliance’s sizes',
+    name: 'F1 S8 the preset gives a new region the appliance’s sizes, and no superuser',
     play: buildNewRegions,
   },
   { level: 'full', name: 'F1 the preset makes an existing owner a superuser only by the key', play: keepPlainOwner },
