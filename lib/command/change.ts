@@ -82,7 +82,7 @@ const lacksLossConsent = ({ loses }: Work, { acceptLoss }: ChangeOptions): boole
 
 function refuseLoss({ plan, json }: ChangeOptions, output: Output): number {
   if (plan) {
-    output.err('cfha: this plan loses data, so the command needs --accept-loss\n');
+    if (!json) output.err('cfha: this plan loses data, so the command needs --accept-loss\n');
     return 0;
   }
   printPlan({ refused: 'this plan loses data', todo: 'keep those data first, or add --accept-loss' }, json, output);

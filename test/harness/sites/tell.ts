@@ -1,10 +1,17 @@
 // The functions that the cases share.
 import { sleep } from '../testbed/processes.ts';
-import { expect, staysWhile, waitUntil } from '../waiting.ts';
+import { expect, staysWhile, untilFits, waitUntil } from '../waiting.ts';
 import { statusOf, untilServing, untilStandby, type Pair, type SiteNode } from './pair.ts';
 
 export async function cfha(pair: Pair, node: SiteNode, ...args: readonly string[]): Promise<string> {
   return pair.sh(node, `cfha global ${args.join(' ')} 2>&1`, { timeoutMs: 180_000 });
+}
+
+/** Returns the status. The mirror of these pairs is filled only on demand, so they may have a warning, and exit with 3. */
+export async function untilProtected(pair: Pair, node: string, ...options: readonly string[]): Promise<string> {
+  const readStatus = () => pair.on(node, ['cfha', 'sites', 'status', ...options]);
+  const isProtected = ({ stdout }: { stdout: string }) => /^Writable: +yes[^]*^Failover works: +yes/m.test(stdout);
+  return (await untilFits(`${node} reports that a failover works`, readStatus, isProtected)).stdout;
 }
 
 /** The first site becomes a standby, and then the primary again. */

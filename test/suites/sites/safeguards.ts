@@ -12,6 +12,7 @@ import {
   serverStopped,
   stopServer,
   untilBootCheckRefuses,
+  untilProtected,
 } from '../../harness/sites/tell.ts';
 import { addressOf } from '../../harness/testbed/layout.ts';
 import { expect, untilFits } from '../../harness/waiting.ts';
@@ -129,7 +130,7 @@ const restartedUnits: Case = {
     await untilSucceeds(pair, 'db1', 'test -e /run/cfha-global/guard');
     await pair.sh('db1', 'systemctl restart cfha-global-guard cfha-global-keeper cfha-global-watch cfha-site-status');
     await pair.sh('db1', '! systemctl restart cfha-global-gate');
-    await untilSucceeds(pair, 'db1', 'cfha sites status');
+    await untilProtected(pair, 'db1');
     expect(await commits(), 'the session has ended');
     await pair.sh('db1', `! grep 'The gate is closed' ${log}`);
     await pair.sh('db1', 'systemctl kill -s KILL cfha-global-guard');

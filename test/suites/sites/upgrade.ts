@@ -1,15 +1,12 @@
 // A pair of the previous release gets this version host by host, as docs/operate/upgrade.md describes it, while a
 // client writes.
 import { built, placeExecutable, sites, untilServing, witnesses, type Pair } from '../../harness/sites/pair.ts';
-import { failBack, stopServer } from '../../harness/sites/tell.ts';
-import { expect, waitUntil } from '../../harness/waiting.ts';
+import { failBack, stopServer, untilProtected } from '../../harness/sites/tell.ts';
+import { expect } from '../../harness/waiting.ts';
 import type { Case } from './cases.ts';
 
 async function untilHealthy(pair: Pair): Promise<void> {
-  for (const node of sites) {
-    const isHealthy = async () => (await pair.on(node, ['cfha', 'sites', 'status'])).code === 0;
-    await waitUntil(`${node} reports a healthy pair`, isHealthy, 180);
-  }
+  for (const node of sites) await untilProtected(pair, node);
 }
 
 async function upgradeHost(pair: Pair, node: string): Promise<void> {

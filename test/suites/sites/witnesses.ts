@@ -70,7 +70,7 @@ const oneFile: Case = {
     // Each new epoch now needs the votes of both.
     await pair.sh(gtm, `systemctl stop ${voterUnit}`);
     await thereAndBack(pair);
-    const status = await cfha(pair, 'db1', 'status');
+    const status = (await pair.on('db1', ['cfha', 'sites', 'status'])).stdout;
     expect(status.includes('2 of 2 witnesses reach'), `the witnesses test the port: ${status}`);
     await pair.sh(gtm, `systemctl start ${voterUnit}`);
     await pair.sh('db5', 'rm /etc/cfha/global.yaml /etc/cfha/witness.secret');
@@ -119,7 +119,7 @@ async function installWithoutWitnesses(pair: Pair): Promise<void> {
     expect(printed.includes('not promised   a takeover without an administrator'), `install prints: ${printed}`);
   }
   await untilStandby(pair, 'db2');
-  const status = await cfha(pair, 'db2', 'status');
+  const status = (await pair.on('db2', ['cfha', 'sites', 'status'])).stdout;
   pair.say(status);
   expect(status.includes('promised   at most one site accepts clients'), 'status prints the promise');
 }

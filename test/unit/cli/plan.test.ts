@@ -101,7 +101,9 @@ it('each command that changes a running region has a call here', () => {
 it.each(calls)('cfha %s --plan prints the plan, asks nothing and writes nothing', async (line, changes) => {
   expect(await run(`${line} --plan`, changes)).toEqual({
     code: 0,
-    printed: expect.stringMatching(/^1\. [^]*\nClients wait: .*\n(Warning: the transactions .*\n)?$/),
+    printed: expect.stringMatching(
+      /^1\. [^]*\nClients wait: .*\n(Warning: the transactions .*\n)?(.*needs --accept-loss\n)?$/,
+    ),
     writes: [],
   });
   expect(await run(`${line} --plan --yes --json`, changes)).toEqual({

@@ -71,13 +71,14 @@ describe('discarded WAL', () => {
     expect([check([]), check([{ digest: '', sequence: 0, running: [] }])]).toEqual(['unknown', 'ok']);
   });
 
-  it('is reported by a region that works, and changes no exit code', () => {
+  it('is reported by a region that works, with the exit code 3', () => {
     const report = (isAcknowledged: boolean) => {
       const work = { running: [], unfinished: undefined, losses: [{ ...aLoss(), id: '1', isAcknowledged }] };
       const region = deriveRegion(aView(), { local: undefined, fencing: [], now: new Date(), work });
       return buildStatusJson(region, reportOnRegion(region));
     };
-    expect(report(true)).toMatchObject({ code: 0, discarded: [{ commits: 3 }] });
+    expect(report(true)).toMatchObject({ code: 3, writable: true, discarded: [{ commits: 3 }] });
+    expect(report(false)).toMatchObject({ code: 0 });
     expect(formatStatus(report(true))).toMatch(/^Discarded: +3 commits .* on db1\n[^]*^To do: .*cfha confirm-loss$/m);
     expect(formatStatus(report(false))).not.toMatch(/Discarded|confirm-loss/);
   });

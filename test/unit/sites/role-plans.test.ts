@@ -6,8 +6,9 @@ import { aStandby } from './pretend-sites.ts';
 const primary = { systemId: '7', timeline: 2, end: 0x900n, ancestors: [{ timeline: 1, until: 0x500n }] };
 const former = { systemId: '7', timeline: 1, end: 0x500n, ancestors: [] };
 
+it('a rejoin after a handover loses nothing', () => expect(describeRejoinLoss(former, primary)).toBeUndefined());
+
 it.each([
-  ['a handover', former, 'the primary has all WAL'],
   ['a divergence', { ...former, end: 0x600n }, '256 bytes of WAL after 0/500'],
   ['more WAL on the same timeline', { ...primary, end: 0x910n }, '16 bytes of WAL after 0/900'],
   ['another database', { ...former, systemId: '8' }, 'all its data are lost'],

@@ -94,7 +94,7 @@ function listGreenPresenters(fault: Fault): readonly string[] {
   const nodes = verifyFacts({ nodes: ['db1', 'db2'].map((name) => aNode(name, { status })) }, xml);
   const verdicts = judgeStaticChecks(nodes).filter(({ code }) => code.startsWith('STATUS_'));
   const green = {
-    status: status.code === 0 || /^(nothing|prove the fencing)/.test(status.todo),
+    status: status.code === 0 || status.todo === 'nothing',
     check: [services.writable, services.failover, services.warnings].every((one) => one.measure(state).state === 'ok'),
     verify: verdicts.every(({ verdict }) => verdict === 'held'),
     diagnose: diagnoseRegion(nodes, undefined, new Date(1000)).first === undefined,
@@ -184,6 +184,7 @@ const faults: Readonly<Record<string, Fault>> = {
   no_damage_found: addAttribute('STREAMING|ASYNC', 'cfha-scan', '1 0 failed: a damaged page'),
   nodes_fenceable: { cib: inCib['FENCING_ENABLED'] },
   no_fence_drill_failed: recordDrill('failed'),
+  fencing_proved: { cib: ['value="proved ', 'value="'] },
   fencing_delay_suffices: { ...recordDrill('proved', 8), facts: { corosync: undefined } },
   standbys_can_return: { facts: { copyObstacle: 'a mount point' } },
   no_restart_loop: {
@@ -280,7 +281,7 @@ it('advises the command that makes libpq read the password file', () => {
 
 it.each([
   [true, 4, 'end that query: select pg_terminate_backend(77), on db2'],
-  [false, 0, expect.stringMatching(/^prove the fencing/)],
+  [false, 0, 'nothing'],
 ])('names the query that blocks a replay if commits wait (%s)', (commitsWait, code, todo) => {
   const fault: Fault = {
     cib: ['STREAMING|ASYNC', 'STREAMING|SYNC'],

@@ -22,7 +22,7 @@ describe('cfha status', () => {
     expect(status({})).toMatchObject({
       code: 0,
       write: 'yes, at 10.77.0.100 (db1)',
-      todo: expect.stringMatching(/^prove the fencing/),
+      todo: 'nothing',
     });
   });
 
@@ -31,7 +31,7 @@ describe('cfha status', () => {
     const noPromotion = { id: 'no-promotion', node: 'db2', bans: false, avoids: true };
     expect(status({ bans: [preference] })).toMatchObject({
       code: 0,
-      todo: expect.stringMatching(/^prove the fencing/),
+      todo: 'nothing',
     });
     expect(status({ bans: [preference, noPromotion] }).todo).toMatch(/constraint delete no-promotion$/);
   });
@@ -306,7 +306,7 @@ describe('cfha status', () => {
   it.each([
     ['in 10 days', 10, 'sslmode=verify-full', 'renew it: cfha certificates'],
     ['yesterday', -1, 'sslmode=verify-full', 'renew it: cfha certificates'],
-    ['in 40 days', 40, 'sslmode=verify-full', 'prove the fencing'],
+    ['in 40 days', 40, 'sslmode=verify-full', 'nothing'],
     ['in 10 days, and no standby verifies it', 10, 'sslmode=prefer', 'renew it'],
   ] as const)('checks the certificate of the server here: it expires %s', (_, days, options, todo) => {
     const certificateExpiry = new Date(Date.now() + days * 86_400_000);

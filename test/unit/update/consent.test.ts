@@ -29,11 +29,11 @@ describe('the losses in a plan', () => {
     expect(plan).toMatchObject({ steps: [], losses: [expect.stringContaining('the nodes stay as they are')] });
   });
 
-  it('include the unlogged tables, which only a running primary can name', async () => {
+  it('include the unlogged tables, whose loss needs a consent only at the start', async () => {
     const fresh = await planProcedure(new PretendRegion(major), {});
     const stopped = await planProcedure(await aRegionAfter(major, 'stop-region'), {});
     expect(fresh.losses).toContainEqual(expect.stringMatching(/^Warning: .*unlogged/i));
-    expect(stopped.losses).toContain('Unlogged tables lose their rows.');
+    expect([fresh.loses, stopped.loses]).toEqual([true, false]);
   });
 
   it('of a restore include its own, also when it starts over', async () => {

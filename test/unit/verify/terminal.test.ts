@@ -14,7 +14,7 @@ const checked: VerificationResult = {
   beganMs: 0,
   endedMs: 0,
 };
-const flags = { plan: false, yes: false, json: true };
+const flags = { plan: false, yes: false, json: true, acceptLoss: true };
 
 /** `looks`: the primary that each look finds, and an unlogged table. */
 async function drill(options: Partial<ChangeOptions>, typed: string, looks: string[]) {
@@ -50,6 +50,14 @@ it('no drill runs after another name, a failover during the question, or an erro
   expect(await drill({}, 'y', ['db1', 'db1'])).toEqual({ code: 2, out: 'not confirmed', runs: 0 });
   expect(await drill({}, 'r1', ['db1', 'db2'])).toEqual({ code: 2, out: 'not confirmed', runs: 0 });
   expect(await drill({}, 'r1', ['db1'])).toEqual({ code: 2, out: '', runs: 0 });
+});
+
+it('no drill empties an unlogged table for --yes alone', async () => {
+  expect(await drill({ yes: true, acceptLoss: false }, '', ['db1'])).toEqual({
+    code: 2,
+    out: expect.stringContaining('add --accept-loss'),
+    runs: 0,
+  });
 });
 
 it('no drill runs if it would empty another table than the plan has named', async () => {

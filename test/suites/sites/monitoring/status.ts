@@ -84,7 +84,7 @@ export const statusCases: readonly Case[] = [
       await whileStopped(pair, ['db2', 'cfha-global-watch'], () => untilReported(pair, 3, ['WATCH_STOPPED on db2']));
       await whileStopped(pair, ['db2', 'cfha-global-keeper'], () => untilReported(pair, 3, ['VOTERS_TOO_FEW on db2']));
       await whileStopped(pair, ['db5', 'cfha-global-keeper'], async () => {
-        const { problems } = await untilReported(pair, 0, ['WITNESS_SILENT on db1', 'WITNESS_SILENT on db2']);
+        const { problems } = await untilReported(pair, 3, ['WITNESS_SILENT on db1', 'WITNESS_SILENT on db2']);
         expect(
           problems.every(({ todo }) => todo.endsWith(addressOf('db5'))),
           'the remedy names the witness',

@@ -1,5 +1,5 @@
 // What the cases of the safeguards and of the repairs share.
-import { cfha } from '../../../harness/sites/tell.ts';
+import { cfha, untilProtected } from '../../../harness/sites/tell.ts';
 import { gtm, passwords, type Pair } from '../../../harness/sites/pair.ts';
 import { addressOf } from '../../../harness/testbed/layout.ts';
 import { untilFits } from '../../../harness/waiting.ts';
@@ -41,7 +41,7 @@ export function withConfig(sections: Parameters<typeof editConfig>[2]): NonNulla
       await change(node);
       await cfha(pair, node, 'install');
     }
-    await untilSucceeds(pair, 'db2', 'cfha sites status --both');
+    await untilProtected(pair, 'db2', '--both');
   };
   return {
     apply: (pair) => install(pair, (node) => editConfig(pair, node, sections)),

@@ -183,6 +183,8 @@ const clone: Step<Pair> = {
   play: async (pair) => {
     const printed = await run(pair, 'db2', 'rejoin --clone --accept-loss --yes');
     expect(printed.includes('Taking a base backup'), 'db2 was not cloned');
+    const [, kept = '/none'] = /is preserved in (\S+)/.exec(printed) ?? [];
+    await pair.sh('db2', `ls ${kept}/0000*`);
     await pair.sh('db2', `test ! -e ${data}.cfpgsql-old; test ! -e ${data}.cfpgsql-copying`);
     await expectPrimary(pair, 'db1');
   },

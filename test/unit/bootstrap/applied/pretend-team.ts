@@ -15,6 +15,9 @@ import type { Command, Result } from '../../../../lib/host/processes/exec.ts';
 import { answerCall } from '../pretend-calls.ts';
 import { aContext, aFile, PretendHosts } from '../pretend-hosts.ts';
 
+const replication = { ...aFile.postgres.replication, max_lag: 'none' };
+const settledFile = { ...aFile, postgres: { ...aFile.postgres, replication } };
+
 const workMem = {
   name: 'work_mem',
   type: 'integer',
@@ -40,7 +43,7 @@ export class PretendTeam {
 
   createFolder(): string {
     const folder = mkdtempSync(join(this.root, 'anna-'));
-    this.write(folder, 'region.yaml', stringify(aFile));
+    this.write(folder, 'region.yaml', stringify(settledFile));
     for (const name of ['fencing', 'replication', 'owner']) this.write(folder, `${name}.password`, `first-${name}`);
     return folder;
   }

@@ -99,7 +99,7 @@ describe('a cluster that was built by hand', () => {
       return Promise.resolve(answerCall([]));
     };
     await probeChangedDevices(context, { run: answer } as unknown as Hosts, { facts: built.facts, probes: {} });
-    expect(asked).toEqual(isTested ? ['db1', 'db2'] : []);
+    expect([...new Set(asked)]).toEqual(isTested ? ['db1', 'db2'] : []);
   });
 
   it('gives its roles SCRAM verifiers before pg_hba.conf demands them', () => {

@@ -6,11 +6,14 @@ import { OperationalError } from '../../../../lib/host/processes/exec.ts';
 type Call = Partial<ChangeOptions> & Omit<Change, 'plan'> & { readonly typed?: string };
 
 /** Performs a change whose looks find `proposals` in turn. Without `typed`, there is no terminal. */
-async function perform(proposals: Proposal[], { typed, plan = false, yes = false, json = false, ...change }: Call) {
+async function perform(
+  proposals: Proposal[],
+  { typed, plan = false, yes = false, json = false, acceptLoss, ...change }: Call,
+) {
   const seen = { out: '', err: '', journal: [] as unknown[] };
   const code = await performChange(
     { ...change, plan: () => proposals.shift() ?? Promise.reject(new OperationalError('no answer')) },
-    { plan, yes, json },
+    { plan, yes, json, acceptLoss },
     {
       out: (text) => void (seen.out += text),
       err: (text) => void (seen.err += text),
@@ -29,6 +32,20 @@ async function perform(proposals: Proposal[], { typed, plan = false, yes = false
 const ran = 42;
 const stop = { plan: ['db2 stops'], wait: 'no', run: () => Promise.resolve(ran) };
 const byName = { prompt: 'Type r1: ', answer: 'r1' };
+
+describe('a plan that loses data', () => {
+  const lossy = { ...stop, loses: true };
+
+  it.each([{ yes: true }, { typed: 'y' }])('is refused with %j', async (call) =>
+    expect(await perform([lossy, lossy], call)).toMatchObject({ code: 2, journal: [] }),
+  );
+
+  it('runs with --accept-loss', async () =>
+    expect(await perform([lossy], { yes: true, acceptLoss: true })).toMatchObject({ code: ran }));
+
+  it('is refused if the loss has appeared during the question', async () =>
+    expect(await perform([stop, lossy], { typed: 'y' })).toMatchObject({ code: 2, journal: [] }));
+});
 
 describe('performChange during another change', () => {
   const busy = { findConflict: () => Promise.resolve('cfha update by alice') } as CurrentChange;

@@ -11,6 +11,7 @@ const known: Readonly<Record<string, string>> = {
   'lib/postgres/wal/walsender.ts': 'its service has them (service-file.ts)',
   'lib/postgres/data/base-backup.ts': 'its service has them (service-file.ts)',
   'lib/postgres/data/rewind.ts': 'its service has them (service-file.ts)',
+  'bootstrap/fencing/fence-test.ts': 'asServiceUserArgv() has them',
   'node/data/first-clone.ts': 'its variable `env` has them',
   'lib/postgres/server/promotion-checkpoint.ts': 'its service has them (service-file.ts)',
   'lib/postgres/server/unlogged.ts': 'the caller of its script sets them',

@@ -65,13 +65,19 @@ describe('application: manageiq', () => {
       err: (text: string) => void lines.push(text),
       line: undefined,
     };
-    const options = { answers: answers as never, fromCluster: false, preset: 'manageiq', output: undefined } as const;
+    const options = {
+      answers: answers as never,
+      choices: { backups: 'none' },
+      fromCluster: false,
+      preset: 'manageiq',
+      output: undefined,
+    } as const;
     expect(await initCommand(options, terminal)).toBe(0);
     const { postgres } = parse(lines.join('')) as { postgres: object };
     expect(postgres).toMatchObject({
       roles: [{ name: 'cloudforms', createdb: true }],
       access: [{ database: 'postgres', role: 'cloudforms' }],
     });
-    expect(postgres).toMatchObject({ application: 'manageiq', roles: [{ superuser: true }] });
+    expect(postgres).toMatchObject({ application: 'manageiq', roles: [{ superuser: false }] });
   });
 });

@@ -65,3 +65,29 @@ describe('a written key', () => {
     for (const running of [undefined, safe]) expect(addMissingKeys(file, running).content).toMatchObject(file);
   });
 });
+
+describe('a key that depends on others', () => {
+  const having = (postgres: object, more = {}) => ({ ...least, ...more, postgres: { ...least.postgres, ...postgres } });
+  const async = having({ replication: { user, password, mode: 'async' } });
+  const logical = { settings: { wal_level: 'logical' } };
+  const source = { source: { clone: { host: '10.77.0.9' } } };
+
+  it.each([
+    ['replication.max_lag', async, undefined, '16MB'],
+    ['replication.max_lag', async, plain, 'none'],
+    ['replication.max_lag', async, safe, '16MB'],
+    ['replication.logical_slots', having({ ...logical, version: 17 }), undefined, 'synchronised'],
+    ['replication.logical_slots', having({ ...logical, version: 17 }), safe, 'local'],
+    ['source.clone.sslmode', having(source), undefined, 'require'],
+  ])('postgres.%s gets its default: case %#', (key, file, running, value) => {
+    expect(addMissingKeys(file, running).content).toHaveProperty(`postgres.${key}`, value);
+  });
+
+  it.each([
+    ['replication.max_lag', least],
+    ['replication.logical_slots', having({ ...logical, version: 16 })],
+    ['source.clone.sslmode', having(source, { tls: 'none' })],
+  ])('postgres.%s stays unset where it does not apply', (key, file) => {
+    expect(addMissingKeys(file, undefined).content).not.toHaveProperty(`postgres.${key}`);
+  });
+});

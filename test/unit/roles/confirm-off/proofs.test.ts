@@ -3,11 +3,11 @@ import { expect, it } from '@jest/globals';
 import { parseCibFacts } from '../../../../status/facts/cib-facts.ts';
 import {
   adviseLongerDelay,
-  adviseProof,
   adviseShorterTimeout,
   describeProofs,
   findFailedDrills,
   findFenceRace,
+  findUnprovedFencing,
 } from '../../../../status/judge/fencing/drills.ts';
 import type { DeviceTrial, TimedTrial } from '../../../../verify/drills/drill.ts';
 import type { RegionBaseline } from '../../../../verify/region/drill.ts';
@@ -57,7 +57,7 @@ it.each([
   [{ username: 'guest' }, 'never proved for db1 by kvm, db2 by kvm'],
 ])('after a drill and the change %j, the fencing is %s', (options, text) => {
   const view = readView(...twoLevels(options), ...play());
-  expect([describeProofs(view), adviseProof(view) !== undefined]).toEqual([text, text.startsWith('never')]);
+  expect([describeProofs(view), findUnprovedFencing(view).length > 0]).toEqual([text, text.startsWith('never')]);
 });
 
 it.each([

@@ -46,7 +46,9 @@ export function replaceDevices(
 export const nodeAttribute =
   ({ node, name, value = '' }: AttributeWrite): Edit =>
   (cib) =>
-    cib.replace(
-      new RegExp(`<node [^>]*uname="${node}"[^]*?<instance_attributes[^>]*>`),
-      `$&<nvpair id="${node}-${name}" name="${name}" value="${value}"/>`,
-    );
+    cib
+      .replace(new RegExp(`(<node [^>]*uname="${node}"(?:(?!</node>)[^])*?)<nvpair [^>]*name="${name}"[^>]*>`), '$1')
+      .replace(
+        new RegExp(`<node [^>]*uname="${node}"[^]*?<instance_attributes[^>]*>`),
+        `$&<nvpair id="${node}-${name}" name="${name}" value="${value}"/>`,
+      );

@@ -120,7 +120,7 @@ describe.each(Object.entries(roles))('the %s', (role, { name, row, card, never }
 
   it.each(Object.entries(texts))('has its row in %s', (_, text) => {
     expect(text.split('\n').find((line) => line.startsWith(`${name} `))).toMatch(row);
-    expect(text).toMatch(/^To do: +prove the fencing/m);
+    expect(text).toMatch(/^To do: +nothing/m);
   });
 
   it('has its card on the page of each node', () => {

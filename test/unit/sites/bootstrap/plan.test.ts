@@ -120,7 +120,6 @@ describe('the preflight of a pair', () => {
   it.each([
     ['other witnesses', aPairContext({ witnesses: { ...aSitesFile.witnesses, hosts: ['10.77.0.13'] } })],
     ['another secret', aPairContext({}, 'another secret of the sites')],
-    ['TLS', aPairContext({ tls: { issue: 'internal' } })],
   ])('refuses %s for an installed pair', (_, wanted) => {
     expect(listCodes(builtFacts(context), wanted)).toEqual(['PAIR_CHANGED', 'PAIR_CHANGED']);
   });

@@ -276,7 +276,7 @@ describe('a pair', () => {
       statusOf({ ...aPrimary, site: 'second' }, { facts }),
       statusOf({ ...aStandby, site: 'first' }, { facts }),
     ];
-    expect(combineSiteReports(both.map(send))).toMatchObject({ code: 0, failover_ready: rejoins });
+    expect(combineSiteReports(both.map(send))).toMatchObject({ code: rejoins ? 0 : 3, failover_ready: rejoins });
   });
 
   it.each([0, 3])('takes the code %d of an earlier release, and promises nothing', (code) => {
