@@ -487,9 +487,17 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='FENCE_DRILL_FAILED'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: in the last drill `fence`, a fence device with its present options has not switched the right node off and on"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='FENCE_DRILL_FAILED'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: in the last drill `fence`, a fence device with its present options has not switched the right node off and on; or it names another machine"
           description: "Run cfha status on a node of the region. The remedy: cfha explain FENCE_DRILL_FAILED"
           runbook: docs/messages.md#FENCE_DRILL_FAILED
+      - alert: CfhaProblemFencingUnproved
+        expr: "max by (region) (cfha_problem{code=\"FENCING_UNPROVED\"}) > 0"
+        for: 15s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='FENCING_UNPROVED'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: the machines of a fence device were neither compared with the nodes nor tried, so it may switch the wrong ones"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain FENCING_UNPROVED"
+          runbook: docs/messages.md#FENCING_UNPROVED
       - alert: CfhaProblemFencingFailed
         expr: "max by (region) (cfha_problem{code=\"FENCING_FAILED\"}) > 0"
         for: 15s
