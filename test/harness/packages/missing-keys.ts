@@ -1,15 +1,9 @@
 // What a test needs to upgrade a file that lacks the keys of a later release.
-import { execFileSync } from 'node:child_process';
-import { join } from 'node:path';
 import { parseDocument } from 'yaml';
-import { checkOutRelease } from './upgrade.ts';
+import { buildCommit } from './earlier-build.ts';
 
-/** Returns the path of its executable. */
-export function buildRelease(version: string): string {
-  const checkout = checkOutRelease(version);
-  execFileSync(process.execPath, ['scripts/build.ts'], { cwd: checkout });
-  return join(checkout, 'dist/cfha');
-}
+/** Returns the path of the executable of release 1.3.0, whose files have none of these keys. */
+export const buildReleaseWithoutKeys = (): string => buildCommit('22e9933c');
 
 /** Returns the values that a refusal asks for, by paths with dots. */
 export function listPrintedKeys(refusal: string): Record<string, unknown> {

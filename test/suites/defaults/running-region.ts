@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseDocument } from 'yaml';
-import { buildRelease, listPrintedKeys } from '../../harness/packages/missing-keys.ts';
+import { buildReleaseWithoutKeys, listPrintedKeys } from '../../harness/packages/missing-keys.ts';
 import { untilPrimary } from '../../harness/region/kinds/jobs.ts';
 import { withRegionFile, type Stage } from '../../harness/region/stage.ts';
 import { expectKept, survive } from '../../harness/region/survived.ts';
@@ -69,7 +69,7 @@ export async function upgradeAndHarden(bare: Stage): Promise<void> {
     backup: undefined,
     verify: undefined,
   });
-  await expectExit({ ...least, cfha: buildRelease('1.3.0') }, 0, 'bootstrap');
+  await expectExit({ ...least, cfha: buildReleaseWithoutKeys() }, 0, 'bootstrap');
   let kept = least;
   await whileUndisturbed(least, 'the upgrade', async () => (kept = await upgrade(least)));
   assert.equal(await isRowReadable(kept), true);

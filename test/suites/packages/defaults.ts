@@ -1,11 +1,9 @@
 // A region that an earlier release has built passes the static checks after `cfha upgrade` alone.
-import { execFileSync } from 'node:child_process';
-import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
+import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isFailedCheck } from '../../../verify/static/checks.ts';
 import type { JudgedCheck } from '../../../status/judge/configuration/check.ts';
-import { root } from '../../harness/checkout.ts';
-import { cloneRepository } from '../../harness/packages/packages.ts';
+import { buildCommit } from '../../harness/packages/earlier-build.ts';
 import { expectUpgrade } from '../../harness/packages/upgrade.ts';
 import { readPlannedGoals } from '../../harness/region/plan.ts';
 import { begin, expectBootstrap, untilHealthy, withRegionFile, type Stage } from '../../harness/region/stage.ts';
@@ -13,17 +11,9 @@ import { whileUndisturbed } from '../../harness/region/writing.ts';
 import { expect } from '../../harness/waiting.ts';
 
 /** Returns a stage on which the administrator has the executable of this commit. */
-function buildCommit(stage: Stage, commit: string): Stage {
-  const checkout = mkdtempSync(join(root, 'dist/.earlier-'));
+function useCommit(stage: Stage, commit: string): Stage {
   const cfha = join(stage.region.folder, `cfha-${commit}`);
-  try {
-    cloneRepository(checkout);
-    execFileSync('git', ['-C', checkout, 'checkout', '--quiet', commit]);
-    execFileSync(process.execPath, ['scripts/build.ts'], { cwd: checkout });
-    copyFileSync(join(checkout, 'dist/cfha'), cfha);
-  } finally {
-    rmSync(checkout, { recursive: true });
-  }
+  copyFileSync(buildCommit(commit), cfha);
   return withRegionFile({ ...stage, cfha }, 'earlier.yaml', stage.region.text);
 }
 
@@ -49,7 +39,7 @@ async function expectChecks(stage: Stage, wanted: Readonly<{ failed: string; has
 export async function upgradeFromCommit(given: Stage, commit: string): Promise<void> {
   // Release 0.1.0 knows neither `cluster.failover` nor `agent`.
   const stage = withRegionFile(given, 'earlier.yaml', given.region.text.replaceAll(/^(cluster:|agent:\n).*\n/gm, ''));
-  await begin(buildCommit(stage, commit), 'bootstrapped', { saves: false });
+  await begin(useCommit(stage, commit), 'bootstrapped', { saves: false });
   await whileUndisturbed(stage, 'upgrade', () => expectUpgrade(stage, 0));
   // Not every release has other defaults than today's for this region. The plan shows whether this one has.
   const offers = await readPlannedGoals(stage);

@@ -5,7 +5,7 @@ import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseDocument } from 'yaml';
-import { buildRelease, listPrintedKeys } from '../../../harness/packages/missing-keys.ts';
+import { buildReleaseWithoutKeys, listPrintedKeys } from '../../../harness/packages/missing-keys.ts';
 import { built, gtm, sites, statusOf, untilServing, type Pair } from '../../../harness/sites/pair.ts';
 import type { Case } from '../../../harness/suite/case.ts';
 import { overhear } from '../../../harness/testbed/client/wire.ts';
@@ -76,7 +76,7 @@ async function cutWithoutWitnesses(testbed: Testbed): Promise<void> {
 
 /** Failed checks alone promote the second site of this pair, so it shows a check that the change would break. */
 async function upgradeAndEncrypt(testbed: Testbed): Promise<void> {
-  const cfha = buildRelease('1.3.0');
+  const cfha = buildReleaseWithoutKeys();
   const pair = await bootBareHosts(testbed, { nodes: 2 });
   writeSitesFile(pair, { ...leastKeys, failover: { interval: 2 } });
   await expectCall(pair, 'sites bootstrap sites.yaml', { cfha });

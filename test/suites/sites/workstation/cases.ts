@@ -9,7 +9,7 @@ import type { Testbed } from '../../../harness/testbed/testbed.ts';
 import { expect, staysWhile, waitUntil } from '../../../harness/waiting.ts';
 import { ask, bootBareHosts, expectCall, expectRun, underOneSession, writeSitesFile } from '../bootstrap/stage.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { buildCommit } from './earlier-build.ts';
+import { buildCommit } from '../../../harness/packages/earlier-build.ts';
 
 /** The last commit before a pair could be upgraded by one command. */
 const earlierCommit = '21f862e3';

@@ -75,8 +75,8 @@ describe('application: manageiq', () => {
     expect(await initCommand(options, terminal)).toBe(0);
     const { postgres } = parse(lines.join('')) as { postgres: object };
     expect(postgres).toMatchObject({
-      roles: [{ name: 'cloudforms', createdb: true }],
-      access: [{ database: 'postgres', role: 'cloudforms' }],
+      roles: [{ name: questions.owner.example, createdb: true }],
+      access: [{ database: 'postgres', role: questions.owner.example }],
     });
     expect(postgres).toMatchObject({ application: 'manageiq', roles: [{ superuser: false }] });
   });

@@ -1,9 +1,9 @@
-// The executable of an earlier commit that is no release.
+// The executable of an earlier commit, built by the Node.js and the packages of that commit.
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { root } from '../../../harness/checkout.ts';
-import { cloneRepository } from '../../../harness/packages/packages.ts';
+import { root } from '../checkout.ts';
+import { cloneRepository } from './packages.ts';
 
 /** Returns the path. A commit does not change, so its executable stays in dist/. */
 export function buildCommit(commit: string): string {
@@ -13,7 +13,7 @@ export function buildCommit(commit: string): string {
   try {
     cloneRepository(checkout);
     execFileSync('git', ['-C', checkout, 'checkout', '--quiet', commit]);
-    execFileSync(process.execPath, ['scripts/build.ts'], { cwd: checkout });
+    execFileSync('scripts/with-node', ['scripts/build.ts'], { cwd: checkout });
     renameSync(join(checkout, 'dist/cfha'), executable);
     return executable;
   } finally {
