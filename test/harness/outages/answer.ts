@@ -13,12 +13,16 @@ export function readField(
 export const promisesFailover = (answer: Answer): boolean => readField(answer, 'Failover works').startsWith('yes');
 export const advisesWaiting = (answer: Answer): boolean => /^wait\b/i.test(readField(answer, 'To do'));
 
-/** Without `failover.rejoin`, a pair whose second site is the primary has the released exit code 0. */
-export const awaitsFailback = (answer: Answer): boolean =>
-  /^no: the second site is the primary, .* never promoted automatically.*$/.test(readField(answer, 'Failover works'));
+/** A loss keeps the exit code 3 until it is confirmed, which the judges do last. */
+export const isHealed = (answer: Answer): boolean =>
+  answer.code === 0 ||
+  (answer.code === 3 &&
+    readField(answer, 'Discarded') !== '' &&
+    promisesFailover(answer) &&
+    !/^Warning:/m.test(answer.text));
 
 export function isGreen(answers: readonly Answer[], nodes: readonly string[]): boolean {
-  return nodes.every((name) => answers.some((one) => one.node === name && one.code === 0 && !awaitsFailback(one)));
+  return nodes.every((name) => answers.some((one) => one.node === name && isHealed(one)));
 }
 
 /** Returns the lines that report a problem or a remedy. A pair prints its lines for scripts before them. */

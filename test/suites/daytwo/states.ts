@@ -61,7 +61,7 @@ const repeatProof = (['primary', 'standby'] as const).map((role) => sh(role, 'sy
 const disconnected = { status: [3, 'STANDBY_DISCONNECTED'], check: ['lag', 2] } as const;
 const refuseRewinds = [parameter('rejoin=manual'), untilGreen];
 const confirmLoss: readonly Act[] = [
-  (region) => untilStatus(region, ({ code, discarded }) => code === 0 && (discarded ?? []).length > 0),
+  (region) => untilStatus(region, ({ code, discarded }) => code === 3 && (discarded ?? []).length > 0),
   sh('primary', 'cfha confirm-loss --yes'),
 ];
 

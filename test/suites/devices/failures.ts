@@ -6,7 +6,7 @@ import { shell } from '../../harness/region/words.ts';
 import { withClient } from '../../harness/testbed/client-process.ts';
 import { addressOf } from '../../harness/testbed/layout.ts';
 import { waitUntil } from '../../harness/waiting.ts';
-import { awaitStatus, bootstrap, drill, type Scene } from './region.ts';
+import { awaitStatus, bootstrap, type Scene } from './region.ts';
 
 const formatDrop = (match: (address: 'saddr' | 'daddr') => string): string => `nft -f - <<END
 table inet cut {
@@ -67,9 +67,8 @@ export async function splitCluster(scene: Scene): Promise<void> {
 
 export async function surviveFailures(scene: Scene): Promise<void> {
   await bootstrap(scene);
-  assert.match(await awaitStatus(scene, 0, /Fencing: +never proved/), /--only fence/);
+  await awaitStatus(scene, 0, /Fencing: +proved on/);
   const report = await withClient(scene.stage.client(3600, { everyMs: 100 }), async () => {
-    await drill(scene, 0);
     await losePower(scene);
     await cutOffPrimary(scene);
   });

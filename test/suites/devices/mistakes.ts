@@ -4,7 +4,7 @@ import { findPrimary } from '../../harness/bootstrap/members.ts';
 import { shell } from '../../harness/region/words.ts';
 import { splitCluster } from './failures.ts';
 import { renameBoardAccount } from './rack/devices.ts';
-import { awaitStatus, bootstrap, drill, readExample, type Scene } from './region.ts';
+import { awaitStatus, awaitUnproved, bootstrap, drill, readExample, type Scene } from './region.ts';
 
 const failedDrill = /Failover works: +no: .*\[FENCE_DRILL_FAILED\]/;
 
@@ -31,13 +31,13 @@ export async function mistakeBoards(scene: Scene): Promise<void> {
   folder.set({ ...placeBoards(2, 1), 'fencing.devices.0.options.cipher': undefined });
   assert.match(await folder.expectExit(2, 'bootstrap region.yaml'), /FENCING_SLOW_ANSWER/);
   folder.set({ 'fencing.devices.0.options.cipher': 3 });
-  await bootstrap(scene);
-  await awaitStatus(scene, 0);
-  assert.match(await drill(scene, 1), /swapped in ip of ipmilan-2/);
+  assert.match(await folder.expectExit(1, 'bootstrap region.yaml'), /swapped in ip of ipmilan-2[^]*FENCE_TEST_FAILED/);
   assert.deepEqual(rack.cuts, []);
   await awaitStatus(scene, 3, failedDrill);
   await apply(scene, placeBoards(1, 2));
-  await awaitStatus(scene, 0, /Fencing: +never proved/);
+  await awaitUnproved(scene);
+  await bootstrap(scene);
+  await awaitStatus(scene, 0, /Fencing: +proved on/);
   await changeByHand(scene, 'method=cycle', /has method=cycle/);
   // ipmitool then waits for a list of ciphers, which this board does not send.
   await changeByHand(scene, 'cipher=', /answers so slowly/);
@@ -48,8 +48,8 @@ export async function outlastDelay(scene: Scene): Promise<void> {
   const strips = readExample('Switched outlets').fencing.devices.map((device) => ({ ...device, level: 2 }));
   folder.set({ 'fencing.delay': undefined, 'fencing.devices': [...readExample('IPMI').fencing.devices, ...strips] });
   rack.offSeconds = 12;
-  await bootstrap(scene);
-  await awaitStatus(scene, 0);
+  await bootstrap(scene, '--skip-fence-test');
+  await awaitUnproved(scene);
   await drill(scene, 0);
   assert.deepEqual(rack.cuts, ['db2', 'db2', 'db2', 'db1', 'db1', 'db1']);
   const advice = await awaitStatus(scene, 3, /would switch each other off[^]*Fencing: +proved on/);
@@ -61,8 +61,8 @@ export async function outlastDelay(scene: Scene): Promise<void> {
 export async function mistakeOutlets(scene: Scene): Promise<void> {
   const swapped = { db1: 2, db2: 1 };
   scene.folder.set({ 'fencing.devices.0.hosts': swapped });
-  await bootstrap(scene);
-  await awaitStatus(scene, 0);
+  await bootstrap(scene, '--skip-fence-test');
+  await awaitUnproved(scene);
   assert.match(await drill(scene, 1), /check pcmk_host_map of apc_snmp-1/);
   assert.deepEqual(scene.rack.cuts, []);
   await awaitStatus(scene, 3, failedDrill);

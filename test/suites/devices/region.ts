@@ -48,10 +48,13 @@ export function inRack(heading: string, play: (scene: Scene) => Promise<void>): 
     });
 }
 
-export async function bootstrap({ stage, folder }: Scene): Promise<void> {
-  await folder.expectExit(0, 'bootstrap region.yaml');
+export async function bootstrap({ stage, folder }: Scene, option = ''): Promise<void> {
+  await folder.expectExit(0, `bootstrap region.yaml ${option}`.trim());
   await turnOffThrottling(stage.testbed, servers[0]);
 }
+
+export const awaitUnproved = (scene: Scene): Promise<string> =>
+  awaitStatus(scene, 3, /FENCING_UNPROVED[^]*Fencing: +never proved/);
 
 /** Waits until the status of both nodes has the exit code and the text. Returns the `To do:`. */
 export async function awaitStatus({ stage }: Scene, code: number, pattern = /Failover works: +yes/): Promise<string> {

@@ -5,7 +5,7 @@ import { surviveFailures } from './failures.ts';
 import { changeSecretOption, mistakeBoards, mistakeOutlets, outlastDelay } from './mistakes.ts';
 import { inRack } from './region.ts';
 
-const life = 'from cfha init through the drill to a power loss and a cut';
+const life = 'from cfha init through the fence test to a power loss and a cut';
 
 const cases: readonly RegionCase[] = [
   { name: `IPMI: ${life}`, level: 'release', play: inRack('IPMI', surviveFailures) },

@@ -62,8 +62,20 @@ export async function untilStatus(
   return wait(readStatus);
 }
 
-export const untilGreen = (stage: Stage) =>
-  untilStatus(stage, ({ code, nodes }) => code === 0 && nodes.every(({ failures }) => failures === 0));
+/** Confirms each loss that the status reports meanwhile, as an administrator would. */
+export async function untilGreen(stage: Stage): Promise<StatusObject | undefined> {
+  const hasNoFailures = ({ nodes }: StatusObject): boolean => nodes.every(({ failures }) => failures === 0);
+  for (;;) {
+    const status = await untilStatus(
+      stage,
+      (one) => hasNoFailures(one) && (one.code === 0 || (one.problems.length === 0 && Boolean(one.discarded?.length))),
+    );
+    const [loss] = status?.discarded ?? [];
+    if (loss === undefined) return status;
+    await stage.must(loss.node, ['cfha', 'confirm-loss', '--yes']);
+    await untilStatus(stage, ({ discarded }) => !discarded?.some(({ folder }) => folder === loss.folder));
+  }
+}
 
 export const getPath = (stage: Stage, node: string, path: string): Promise<string> =>
   stage.must('admin', ['curl', '-sS', '-m', '20', `http://${addressOf(node)}:8008${path}`]);

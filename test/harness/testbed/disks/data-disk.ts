@@ -59,7 +59,7 @@ export function dataDiskOf(testbed: Testbed, node: string) {
   const change = (script: string) => shell(`${guard}\n${script}`);
   return {
     /** Moves /var/lib/postgresql to a new disk, unless the node has one. Pacemaker must not run PostgreSQL there. */
-    create: (megabytes = 4000) => shell(creation, String(megabytes), mounting, unit),
+    create: (megabytes = 8000) => shell(creation, String(megabytes), mounting, unit),
     /** Every write waits in the kernel, and no signal ends the wait. Reads continue. */
     freeze: () => change(`fsfreeze --freeze ${mountPoint}`),
     /** Does nothing if the node is off, or the disk is not frozen. */

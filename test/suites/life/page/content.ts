@@ -25,7 +25,7 @@ async function expectTidyAtAllWidths(page: Page, name: string): Promise<void> {
 
 async function showsHealthyRegion({ page }: Desk): Promise<void> {
   await untilShown(page, '#answers', /Writableyes.*10\.77\.0\.100.*nothing acknowledged.*Failover worksyes/);
-  await untilShown(page, '#verdict', 'To doprove the fencing');
+  await untilShown(page, '#verdict', 'To donothing');
   await untilShown(page, '#backups', /5 hours ago.*4 hours ago.*3 days ago/);
   await untilShown(
     page,

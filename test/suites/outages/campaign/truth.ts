@@ -1,13 +1,7 @@
 // The first judge: compares each answer of `cfha status` with what the application could do at that time.
 import type { Attempt } from '../../../harness/outages/application.ts';
 import { timedOut } from '../../../harness/outages/fault.ts';
-import {
-  advisesWaiting,
-  awaitsFailback,
-  promisesFailover,
-  readField,
-  type Answer,
-} from '../../../harness/outages/answer.ts';
+import { advisesWaiting, promisesFailover, readField, type Answer } from '../../../harness/outages/answer.ts';
 
 /** How long an answer may lag behind a change. */
 export const detectionMs = { writable: 10_000, failover: 30_000 } as const;
@@ -54,7 +48,7 @@ const rules: Readonly<Record<string, Rule>> = {
   'false red: the application committed all the time': isFalseRed,
   'endless wait': isEndlessWait,
   'exit code 0 without two answers "yes"': (answer) =>
-    answer.code === 0 && !(promisesWrites(answer) && (promisesFailover(answer) || awaitsFailback(answer))),
+    answer.code === 0 && !(promisesWrites(answer) && promisesFailover(answer)),
   'a fault is called a bug': ({ text }) => /\bBUG\b|internal error|^ +at .*:\d+:\d+/m.test(text),
   'the status hangs': ({ code }) => code === timedOut,
 };
