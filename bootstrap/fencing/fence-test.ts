@@ -33,13 +33,13 @@ const useSql = `select (select count(*) from pg_database where not datistemplate
   or exists (select from pg_stat_user_tables where schemaname !~ '^cfha')`;
 
 /** What cannot be asked counts as in use. */
-async function isUnused({ hosts, context: { spec, layout } }: BootstrapRunContext, primary: string): Promise<boolean> {
+async function isUnused({ hosts, context: { spec, layout } }: BootstrapRunContext, node: string): Promise<boolean> {
   const { database, databases, port } = spec.postgres;
   const names = ['postgres', database.name, ...databases.map(({ name }) => name)];
   for (const name of names) {
     const options = ['-XAtq', `--port=${port}`, `--set=databases=${names.length}`];
     const argv = asServiceUserArgv('env', `PGDATABASE=${name}`, `${layout.bindir}/psql`, ...options);
-    const { stdout } = await hosts.run(primary, { argv, input: useSql, timeoutMs: 30_000 });
+    const { stdout } = await hosts.run(node, { argv, input: useSql, timeoutMs: 30_000 });
     if (stdout.trim() !== 'f') return false;
   }
   return true;
@@ -53,6 +53,17 @@ export async function isFenceTestDue(run: BootstrapRunContext, first: Facts, pri
   const cib = await hosts.run(primary, { argv: queryCibArgv, timeoutMs: 30_000 });
   const proofs = listPowerProofs(parseRegionView(cib, context.spec.cluster.resources.postgresql));
   return proofs.some(({ record }) => record?.state !== 'proved') && (await isUnused(run, primary));
+}
+
+/** In mode async the test may discard commits. If the region is still unused, they were those of its own client. */
+async function confirmOwnLoss(run: BootstrapRunContext): Promise<void> {
+  const { hosts, request, context } = run;
+  if (context.spec.postgres.replication.mode !== 'async') return;
+  for (const { name } of context.spec.nodes) {
+    if (!(await isUnused(run, name))) return;
+    const { code, stderr } = await hosts.run(name, { argv: ['cfha', 'confirm-loss', '--yes'], timeoutMs: 120_000 });
+    if (code !== 0) request.printer.hint(`${name} has not confirmed the loss of the test’s commits: ${stderr.trim()}`);
+  }
 }
 
 /** Runs the test, and prints the result of the whole bootstrap. */
@@ -74,5 +85,10 @@ export async function endWithFenceTest(
     return reportUnfinished(request, context.spec, { ended: 'failed', report: { code: 'FENCE_TEST_FAILED' } });
   // The reboots have ended the connections of the run.
   const hosts = connectHosts(context.spec, file.folder, selectConnectionMode(true));
-  return reportOutcome({ ...run, hosts }, { ...built, executed: built.executed + 1 }).finally(hosts.close);
+  try {
+    await confirmOwnLoss({ ...run, hosts });
+    return await reportOutcome({ ...run, hosts }, { ...built, executed: built.executed + 1 });
+  } finally {
+    await hosts.close();
+  }
 }

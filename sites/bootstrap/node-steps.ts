@@ -47,7 +47,7 @@ export const cloneSiteCall = defineNodeCall({
   },
 });
 
-/** Writes the connection to the other site anew, from the installed global.yaml. */
+/** Writes the connection to the other site again, from the installed global.yaml. */
 export const followSiteCall = defineNodeCall({
   name: 'follow-site',
   request: z.object({}),

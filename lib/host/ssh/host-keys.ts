@@ -8,7 +8,7 @@ const checkingByDestination = new Map<string, HostKeyChecking>();
 
 /**
  * Returns the value for StrictHostKeyChecking. `destination`: ssh's arguments from `-p` to the address. With ssh's
- * default, `ask`, an administrator at a terminal is asked first. Elsewhere nobody could answer, so a new key is accepted.
+ * default, `ask`, an administrator at a terminal is asked first. A script cannot answer, so a new key is accepted.
  */
 export function selectHostKeyChecking(destination: readonly string[]): HostKeyChecking {
   return checkingByDestination.getOrInsertComputed(destination.join(' '), () => {

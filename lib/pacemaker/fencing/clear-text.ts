@@ -2,7 +2,7 @@
 // Source: the defaults of each agent, and fence_login in fencing.py.
 import { getAgentName, type Device } from './device.ts';
 
-/** `options`: whoever writes one of these has chosen. The first is set to `safe` or `plain`. */
+/** `options`: a file with one of these has chosen. The first is set to `safe` or `plain`. */
 type Transport = Readonly<{
   agents: RegExp;
   by: string;
@@ -38,7 +38,7 @@ const transports: readonly Transport[] = [
 
 export type ClearTextLogin = Readonly<Record<'by' | 'option' | 'safe' | 'plain', string>>;
 
-/** Returns undefined if the agent encrypts by itself, or if the options say what it shall do. */
+/** Returns undefined if the agent encrypts by itself, or if the options say what it must do. */
 export function findClearTextLogin(device: Pick<Device, 'agent' | 'attributes'>): ClearTextLogin | undefined {
   const found = transports.find(({ agents }) => agents.test(getAgentName(device)));
   if (found === undefined || found.options.some((name) => Object.hasOwn(device.attributes, name))) return undefined;

@@ -20,7 +20,7 @@ export type PairJudgement = {
   readonly warnings: readonly PairFinding[];
   /** The state of writes and takeover alone, for which cfha's own commands wait. */
   readonly code: StatusExitCode;
-  /** Also counts warnings, a pending failback, and a loss that nobody has confirmed. */
+  /** Also counts warnings, a pending failback, and an unconfirmed loss. */
   readonly exitCode: StatusExitCode;
   /** The finding whose remedy comes first. */
   readonly urgent: PairFinding | undefined;

@@ -8,15 +8,18 @@ export async function cfha(pair: Pair, node: SiteNode, ...args: readonly string[
 }
 
 /** Returns the status. The mirror of these pairs is filled only on demand, so they may have a warning, and exit with 3. */
-export async function untilProtected(pair: Pair, node: string, ...options: readonly string[]): Promise<string> {
-  const readStatus = () => pair.on(node, ['cfha', 'sites', 'status', ...options]);
-  const isProtected = ({ stdout }: { stdout: string }) => /^Writable: +yes[^]*^Failover works: +yes/m.test(stdout);
+export async function untilProtected(pair: Pair, node: string): Promise<string> {
+  const readStatus = () => pair.on(node, ['cfha', 'sites', 'status', '--both']);
+  const isProtected = ({ code, stdout }: Awaited<ReturnType<typeof readStatus>>) =>
+    code === 0 || /^Writable: +yes[^]*^Failover works: +yes/m.test(stdout);
   return (await untilFits(`${node} reports that a failover works`, readStatus, isProtected)).stdout;
 }
 
 /** The first site becomes a standby, and then the primary again. */
 export async function failBack(pair: Pair): Promise<void> {
-  pair.say(await cfha(pair, 'db1', 'rejoin --accept-loss --yes'));
+  // The site may run an earlier release, which lacks the option.
+  const consent = (await cfha(pair, 'db1', 'rejoin --help')).includes('--accept-loss') ? '--accept-loss' : '';
+  pair.say(await cfha(pair, 'db1', 'rejoin', consent, '--yes'));
   await untilStandby(pair, 'db1');
   await backToFirst(pair);
 }

@@ -1,4 +1,4 @@
-// The region of somebody who types only what cfha requires.
+// The region of an administrator who types only what cfha requires.
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';

@@ -10,7 +10,7 @@ import { survive, untilFollows, type Survived } from '../../harness/region/survi
 import { sharedPath } from '../../harness/testbed/layout.ts';
 import { openTestbed } from '../../harness/testbed/testbed.ts';
 import { expect, untilFits } from '../../harness/waiting.ts';
-import { holdExecutable } from '../run/executable.ts';
+import { holdExecutable } from '../../harness/cache/executable.ts';
 import { defaultClientsProgram } from './default-clients.ts';
 
 const usage = `scripts/demo [--name demo]      shows a region from bare servers to a survived failure, and leaves it running

@@ -12,7 +12,7 @@ import { readCatalog, type Listed } from './catalog.ts';
 import { hasFailed, isInDefaultRun, makeJobs, makeRecordedJobs, orderRollingRun, type Job } from './choice.ts';
 import { claimAllCores, claimCore, claimTestbeds } from '../../harness/testbed/host/claims.ts';
 import { findPart, readCommandLine, type Request } from './command-line.ts';
-import { holdExecutable } from './executable.ts';
+import { holdExecutable } from '../../harness/cache/executable.ts';
 import { closeGate, listDue, makeStamp, openGate, type Stamp } from './gate.ts';
 import { playJob, playUnlessPassed } from './job.ts';
 import { estimateSeconds, placeOf } from './lanes.ts';

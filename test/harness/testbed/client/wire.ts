@@ -1,4 +1,4 @@
-// Reads every packet on the switch of a testbed, as somebody on the network could.
+// Reads every packet on the switch of a testbed, as another host on the network could.
 import { once } from 'node:events';
 import type { Layout } from '../layout.ts';
 import { exitCode, start } from '../processes.ts';

@@ -41,7 +41,7 @@ export function withConfig(sections: Parameters<typeof editConfig>[2]): NonNulla
       await change(node);
       await cfha(pair, node, 'install');
     }
-    await untilProtected(pair, 'db2', '--both');
+    await untilProtected(pair, 'db2');
   };
   return {
     apply: (pair) => install(pair, (node) => editConfig(pair, node, sections)),

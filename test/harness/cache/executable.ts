@@ -4,11 +4,11 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, openSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { heldBuildVariable } from '../../../packaging/build-record.ts';
-import type { Sources } from '../../harness/cache/sources.ts';
-import { readStore, writeStore } from '../../harness/cache/store.ts';
-import { git, resultsFolder, root } from '../../harness/checkout.ts';
-import { say } from '../../harness/suite/case.ts';
-import { mustRunNode } from './process.ts';
+import type { Sources } from './sources.ts';
+import { readStore, writeStore } from './store.ts';
+import { git, resultsFolder, root } from '../checkout.ts';
+import { say } from '../suite/case.ts';
+import { must } from '../testbed/processes.ts';
 
 /** Unlike the time of modification, this also differs in a copy of the checkout, whose launcher has the wrong path. */
 const readChangeMs = (): number | undefined => statSync(join(root, 'dist/cfha'), { throwIfNoEntry: false })?.ctimeMs;
@@ -31,7 +31,7 @@ export async function holdExecutable({ files, hashFiles }: Sources): Promise<voi
   lock(file, '--shared');
   if (isStale()) lock(file, '--exclusive');
   if (isStale()) {
-    await mustRunNode('scripts/build.ts');
+    await must(process.execPath, [join(root, 'scripts/build.ts')], { cwd: root });
     writeStore('executable', [[hash, readChangeMs()]]);
   }
   lock(file, '--shared');
