@@ -85,7 +85,7 @@ export async function bootstrapRegion(request: BootstrapRequest): Promise<ExitCo
   }
 }
 
-/** The other runs go on with what the region has today: they compare, repair, or finish what a file has started. */
+/** The other runs continue with what the region has today: they compare, repair, or finish what a file has started. */
 function appliesWholeFile({ mode, upgrade, replaced, adoption, move }: BootstrapRequest): boolean {
   if (mode === 'check' || upgrade !== undefined || replaced !== undefined || adoption === 'release') return false;
   return move !== 'cutover' && move !== 'abort';

@@ -363,9 +363,9 @@ const settings: readonly Mechanism[] = [
     name: 'a stricter ssh_config applies',
     reversals: [
       {
-        file: 'lib/host/ssh/ssh.ts',
-        text: "/^stricthostkeychecking (true|yes)$/m.test(stdout) ? 'yes' : 'accept-new'",
-        without: "stdout && 'accept-new'",
+        file: 'lib/host/ssh/host-keys.ts',
+        text: "if (checking === 'true' || checking === 'yes') return 'yes';",
+        without: '',
       },
     ],
     cases: ['a stricter StrictHostKeyChecking of an administrator applies'],

@@ -25,7 +25,7 @@ it.each<[number, Said, string[]]>([
   [50, { writable: 'unknown: no quorum' }, []],
   [50, { failover: 'unknown: not measured', code: 0 }, ['exit code 0 without two answers "yes"']],
   [50, { todo: 'repair on db1 (cfha explain BUG)' }, ['a fault is called a bug']],
-  [50, { failover: 'no: the second site is the primary, and db1 is never promoted automatically', code: 0 }, []],
+  [50, { failover: 'no: the second site is the primary, and db1 is never promoted automatically', code: 3 }, []],
   [50, { code: 124 }, ['the status hangs']],
 ])('judges the answer at second %d: %j', (second, said, verdicts) => {
   expect(judge(answerAt(second, said))).toEqual(verdicts);

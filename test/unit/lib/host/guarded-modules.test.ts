@@ -21,8 +21,8 @@ it('only programs that keep the caller’s user share its terminal', () => {
     'lib/host/processes/binary-output.ts', // only in a node call, whose process has no terminal
     'lib/host/processes/own-executable.ts', // cfha itself
     'lib/host/secrets/secret-input.ts', // stty
+    'lib/host/ssh/host-keys.ts', // ssh -G, and ssh's question about a key
     'lib/host/ssh/ssh-paths.ts', // ssh -V
-    'lib/host/ssh/ssh.ts', // ssh -G
     'lib/host/system-files/foreign-file.ts', // edits root's files as root
   ]);
 });
