@@ -29,6 +29,7 @@ export type Point = { readonly request: RestoreRequest; readonly says: string; r
 /** The caller asks for another point if the last one was wrong. When none is left, the generator throws. */
 export async function* listPoints(job: Job, request: TableRequest, names: TableNames): AsyncGenerator<Point, never> {
   const { target } = request;
+  // eslint-disable-next-line @typescript-eslint/no-unsafe-never -- that generator only ends by throwing
   if (target === undefined) return yield* listDropPoints(job, request, names);
   const says = formatTarget(target);
   if (target.kind === 'time' && target.atMs > timeOfDayMs())
