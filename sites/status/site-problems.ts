@@ -18,12 +18,12 @@ export function listSiteProblems({ verdicts, pair }: PairJudgement): readonly Si
 
 /** Returns what the health endpoint publishes. `addresses`: those of all witnesses. */
 export function summarizeSite(status: PairStatus, addresses: readonly string[]): SiteSummary {
-  const { here, writable, todo, code } = status;
+  const { here, writable, todo } = status;
   const judgement = judgePair(derivePair([{ host: here.host, status }]));
   const answers = buildPairAnswers(judgement);
   return {
     writable: writable === 'there, if its gate is open' || isInDoubt(judgement) ? null : writable !== 'nowhere',
-    isFailoverReady: code === 0 || todo === 'nothing',
+    isFailoverReady: judgement.code === 0,
     lossBytes: answers.loss_bytes,
     todo: todo === 'nothing' ? null : todo,
     problems: listSiteProblems(judgement),
