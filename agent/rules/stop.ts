@@ -14,6 +14,7 @@ import { readPromotionIntent, concludePromotion } from './election/promotion-int
 import { calculateFastShutdownSeconds, prepareStandbyStart } from './start.ts';
 import { formatRepModeConf } from './sync/sync-names.ts';
 import { withdrawAsyncCandidates } from './sync/standby-record.ts';
+import { readRecoveryRecord } from './recovery/progress.ts';
 
 /** Returns the step that deletes the attribute `receiver-status`, because the WAL receiver ends with the server. */
 export function deleteReceiverStatus(snapshot: Snapshot, call: AgentCall): readonly Step[] {
@@ -27,6 +28,15 @@ export function finishSingleStop(snapshot: Snapshot, call: AgentCall): Decision 
   return exitAfter('success', deleteReceiverStatus(snapshot, call));
 }
 
+/** Such a primary has nothing to save, and would begin a fast shutdown only after it has flushed each of its files. */
+const isInCrashRecovery = (snapshot: Snapshot, call: AgentCall): boolean =>
+  !snapshot.standbySignal && readRecoveryRecord(call.node, { snapshot, call })?.purpose === 'restart';
+
+function buildStopStep(snapshot: Snapshot, call: AgentCall, action: 'stop' | 'demote'): Step {
+  const isImmediate = isReplicated(call) && isInCrashRecovery(snapshot, call);
+  return { do: 'stop server', fastSeconds: isImmediate ? 0 : calculateFastShutdownSeconds(call, action) };
+}
+
 /** The rule for a demotion of a running server, in replication modes. */
 export function demoteServer(snapshot: Snapshot, call: AgentCall): Decision {
   // If no other instance runs, no node can have newer data, and PGSQL.lock need not block the next start. The lock is
@@ -38,7 +48,8 @@ export function demoteServer(snapshot: Snapshot, call: AgentCall): Decision {
   const unlock: readonly Step[] = call.alone && !keepsLock ? [{ do: 'remove file', file: 'PGSQL.lock' }] : [];
   // Clients cannot write during the shutdown. A checkpoint beforehand, while clients can still work, shortens the
   // shutdown.
-  const before: readonly Step[] = isDemotedToStandby(call) ? [{ do: 'checkpoint' }] : [];
+  const before: readonly Step[] =
+    isDemotedToStandby(call) && !isInCrashRecovery(snapshot, call) ? [{ do: 'checkpoint' }] : [];
   return lookAgainAfter(
     ...before,
     ...conclusion,
@@ -48,7 +59,7 @@ export function demoteServer(snapshot: Snapshot, call: AgentCall): Decision {
     ...banThisNode({ snapshot, call }),
     ...setOwnAttribute(snapshot, call, { key: 'baseline', value: undefined }),
     ...deleteReceiverStatus(snapshot, call),
-    { do: 'stop server', fastSeconds: calculateFastShutdownSeconds(call, 'demote') },
+    buildStopStep(snapshot, call, 'demote'),
     ...unlock,
   );
 }
@@ -139,10 +150,7 @@ export function stopServer(snapshot: Snapshot, call: AgentCall): Decision {
     ...concludePromotion({ snapshot, call }).steps,
     ...attributes,
     ...deleteReceiverStatus(snapshot, call),
-    {
-      do: 'stop server',
-      fastSeconds: calculateFastShutdownSeconds(call, 'stop'),
-    },
+    buildStopStep(snapshot, call, 'stop'),
   );
 }
 

@@ -75,12 +75,22 @@ function awaitRecovery(awaited: Awaited, context: RuleArguments): Decision {
   if (failure !== undefined) return exit('generic', failure);
   const restart = isTimeUp(context) ? undefined : removeObstacle(awaited, context);
   if (restart !== undefined) return restart;
-  if (!mayLeaveToNextAction(awaited, context)) return keepWaiting(awaited, context);
-  if (!prefersFailover(awaited, context)) return leaveToNextAction(awaited, context);
-  return isTimeUp(context) ? exit('generic', { code: 'RECOVERY_TOO_LONG' }) : keepWaiting(awaited, context);
+  if (prefersFailover(awaited, context))
+    return hasCrashGraceEnded(context) ? giveUpRecovery(awaited, context) : keepWaiting(awaited, context);
+  return mayLeaveToNextAction(awaited, context) ? leaveToNextAction(awaited, context) : keepWaiting(awaited, context);
 }
 
-/** A primary that has crashed gets the time of one monitor, if a standby can take over. */
+/** The demotion asks the server nothing, so only the record tells it that no clean shutdown is possible. */
+const giveUpRecovery = ({ purpose }: Awaited, context: RuleArguments): Decision =>
+  exitAfter('generic', recordRecovery(purpose, context), { code: 'RECOVERY_TOO_LONG' });
+
+/** A small server is back sooner than a standby could be promoted. A large one can take minutes. */
+const crashGraceMs = 5000;
+
+const hasCrashGraceEnded = (context: RuleArguments): boolean =>
+  isTimeUp(context) || calculateElapsedMs(context) >= crashGraceMs;
+
+/** A primary that has crashed gets only a few seconds, if a standby can take over. */
 function prefersFailover({ purpose }: Awaited, context: RuleArguments): boolean {
   const hasCrashed = purpose === 'restart' && willBePrimary(context) && !isRestartUnderWay(context);
   return hasCrashed && !context.call.probe && hasReadyStandby(context);
@@ -123,15 +133,16 @@ function leaveToNextAction({ action, purpose }: Awaited, context: RuleArguments)
 
 /** The primary, or the standby that could take over, may be lost during a wait. */
 function dependsOnPeer(awaited: Awaited, context: RuleArguments): boolean {
-  return (awaited.action === 'start' && hasWorkingPrimary(context.snapshot)) || prefersFailover(awaited, context);
+  if (prefersFailover(awaited, context)) return true;
+  return isLongRecovery(context) && awaited.action === 'start' && hasWorkingPrimary(context.snapshot);
 }
 
 function keepWaiting(awaited: Awaited, context: RuleArguments): Decision {
   const { purpose } = awaited;
   const { snapshot } = context;
   const record = isLongRecovery(context) ? recordRecovery(purpose, context) : [];
-  if (isLongRecovery(context) && dependsOnPeer(awaited, context))
-    return lookAgainAfter(...record, { do: 'wait', ms: 1000, rereadsCib: true });
+  if (dependsOnPeer(awaited, context))
+    return lookAgainAfter(...record, { do: 'wait', ms: isLongRecovery(context) ? 1000 : 200, rereadsCib: true });
   // After a second, a failed write is repeated with another value. The loop would end the action for the same step.
   const wait: Step = { do: 'wait', ms: record.length > 0 ? 1000 : 200 };
   if (purpose !== 'promotion' || classifyServer(snapshot) === 'starting') return lookAgainAfter(...record, wait);

@@ -108,7 +108,9 @@ function findRecordProofObstacle(peer: string, snapshot: Snapshot): string | und
   const { cluster } = snapshot;
   if (cluster === undefined) return 'the cluster cannot be read';
   if (!cluster.quorate) return 'no quorum';
-  if (!cluster.fencing) return 'fencing is off, so a lost node may still run (go_alone=unproven would accept that)';
+  // A member confirms the record in its own CIB, which needs no fencing.
+  if (!cluster.fencing && findNode(snapshot, peer)?.online !== true)
+    return 'fencing is off, so a lost node may still run (go_alone=unproven would accept that)';
   return findWhyNodeMayRun(peer, snapshot);
 }
 

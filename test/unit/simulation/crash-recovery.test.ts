@@ -3,17 +3,13 @@ import { scheduleOf, type Fault } from '../../harness/simulation/schedule.ts';
 import { simulate } from '../../harness/simulation/simulate.ts';
 
 const crash = (ms: number): Fault => ({ at: 30_000, kind: 'long crash recovery', node: 'the primary', ms });
-const standbyFault = { at: 50_000, node: 'a standby', ms: 100_000 } as const;
-const noReboot: Fault = { at: 49_000, kind: 'fencing fails', ms: 100_000 };
+const standbyFault = { at: 31_000, node: 'a standby', ms: 100_000 } as const;
+const noReboot: Fault = { at: 30_500, kind: 'fencing fails', ms: 100_000 };
 
 it.each<[string, Fault[], number]>([
-  ['yields to its standby after one monitor', [crash(100_000)], 1],
-  ['stays if it recovers sooner', [crash(40_000)], 0],
-  [
-    'stays if its standby is lost during that monitor',
-    [crash(100_000), { ...standbyFault, kind: 'power lost' }, noReboot],
-    0,
-  ],
+  ['yields to its standby after a few seconds', [crash(100_000)], 1],
+  ['stays if it recovers sooner', [crash(3000)], 0],
+  ['stays if its standby is lost meanwhile', [crash(100_000), { ...standbyFault, kind: 'power lost' }, noReboot], 0],
   ['stays if its standby is locked out meanwhile', [crash(100_000), { ...standbyFault, kind: 'agent locked out' }], 0],
 ])('a crashed primary %s', (_, faults, failovers) => {
   const { violation, counts } = simulate({ ...scheduleOf(1, { nodes: 2, mode: 'sync' }), faults });

@@ -204,3 +204,11 @@ it.each([
       calculateFastShutdownSeconds(aCall(given, { OCF_RESKEY_CRM_meta_timeout: `${timeout * 1000}` }), action),
     ).toBe(seconds),
 );
+
+it.each([demoteServer, stopServer])('%p shuts a primary in crash recovery down at once', (decide) => {
+  const recovery = 'restart replay 9/9 since 1 at 1700000000 pid 2 attempt 1';
+  const { steps } = decide(found('primary', {}, { recovery }), aCall(toStandby));
+  expect(steps.filter((step) => ['checkpoint', 'stop server'].includes(step.do))).toEqual([
+    { do: 'stop server', fastSeconds: 0 },
+  ]);
+});

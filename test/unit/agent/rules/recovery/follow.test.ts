@@ -4,6 +4,7 @@ import { findRecoveringRival } from '../../../../../agent/rules/recovery/recover
 import type { Snapshot } from '../../../../../agent/snapshot.ts';
 import { describeStep } from '../../../../../agent/steps.ts';
 import { aCall, aNode, aSnapshotOfEachState, history } from '../../pretend-region.ts';
+import { calculateElapsedMs } from '../../../../../agent/decision.ts';
 
 const { starting, standby, primary, stopped } = aSnapshotOfEachState;
 const advancing = { recovery: { pid: 2, phase: 'replay', bytesLeft: 9, idleMs: 0 } } as const;
@@ -103,9 +104,15 @@ it.each([
 
 const outlasts = /promoted, RECOVERING$/;
 
+const wholeMs = calculateElapsedMs({ snapshot: { ...starting, remainingMs: 0 }, call: aCall() });
+
 it.each([
-  { name: 'uses the time of one monitor', remainingMs: 10_000, told: /look again$/ },
-  { name: 'then yields to a ready standby', told: /^generic, RECOVERY_TOO_LONG$/ },
+  { name: 'gets a few seconds', remainingMs: wholeMs - 4000, told: /look again$/ },
+  {
+    name: 'then yields to a ready standby',
+    remainingMs: wholeMs - 5000,
+    told: /^set recovery of db1 to restart .*, generic, RECOVERY_TOO_LONG$/,
+  },
   { name: 'continues after a requested restart', own: { restart: '1 from 0' }, told: outlasts },
   { name: 'continues beside an outdated standby', peer: { dataStatus: 'DISCONNECT' }, told: outlasts },
   { name: 'continues beside a locked standby', peer: { obstacle: 'LOGIN_REFUSED: no' }, told: outlasts },

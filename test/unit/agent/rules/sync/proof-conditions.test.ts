@@ -87,6 +87,11 @@ describe('commits need not wait for a standby', () => {
     ['with go_alone=unproven', { parameters: unproven }, undefined],
   ])('%s', (_, world, why) => expect(findWhyCommitsMustWait('db2', aContext(world))).toBe(why));
 
+  it('that is online and has confirmed its record, even without fencing', () => {
+    const world = { nodes: recorded, copies, cluster: { fencing: false } };
+    expect(findWhyCommitsMustWait('db2', aContext(world))).toBeUndefined();
+  });
+
   it.each<[string, World, string]>([
     ['without a record', { copies }, 'the record is not written yet'],
     [
@@ -102,8 +107,8 @@ describe('commits need not wait for a standby', () => {
     ['if no copy was read', { nodes: recorded }, 'db2 has not confirmed the record'],
     ['without quorum', { nodes: recorded, copies, cluster: { quorate: false } }, 'no quorum'],
     [
-      'without fencing',
-      { nodes: recorded, copies, cluster: { fencing: false } },
+      'that is lost without fencing',
+      { nodes: { db2: aNode('db2', out, lost) }, copies, cluster: { fencing: false } },
       'fencing is off, so a lost node may still run (go_alone=unproven would accept that)',
     ],
     [
@@ -113,6 +118,11 @@ describe('commits need not wait for a standby', () => {
     ],
     ['that is lost', { nodes: { db2: aNode('db2', out, lost) }, copies }, 'db2 is lost and not fenced yet'],
   ])('but must wait for one %s', (_, world, why) => expect(findWhyCommitsMustWait('db2', aContext(world))).toBe(why));
+
+  it('that is online and has confirmed its record, even without fencing', () => {
+    const world = { nodes: recorded, copies, cluster: { fencing: false } };
+    expect(findWhyCommitsMustWait('db2', aContext(world))).toBeUndefined();
+  });
 
   it('but must wait if the cluster cannot be read', () =>
     expect(findWhyCommitsMustWait('db2', unreadable(aContext()))).toBe('the cluster cannot be read'));
@@ -148,6 +158,11 @@ describe('a second promotion', () => {
     ['is possible without a record', { parameters: inAsync, copies }, 'the record is not written yet'],
     ['is not examined with go_alone=unproven', { parameters: unproven }, undefined],
   ])('%s', (_, world, why) => expect(findWhyPeerMayBePromoted('db2', aContext(world))).toBe(why));
+
+  it('that is online and has confirmed its record, even without fencing', () => {
+    const world = { nodes: recorded, copies, cluster: { fencing: false } };
+    expect(findWhyCommitsMustWait('db2', aContext(world))).toBeUndefined();
+  });
 
   const ofOther = 'its CIB has the record of another promotion, which marks this node as out of date';
   it.each<[string, World, object | undefined]>([
