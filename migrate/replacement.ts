@@ -17,11 +17,13 @@ import {
   parseResourceState,
   refreshResourceArgv,
   setAgentArgv,
-  setPropertyArgv,
+  setParameterArgv,
   type AdoptionCibFiles,
   type ResourceState,
 } from '../lib/pacemaker/cib/migration.ts';
 import type { Terminal } from '../lib/host/terminal.ts';
+import { describeCaller } from '../lib/host/login/caller.ts';
+import { endPauseArgv, pauseArgv } from '../lib/pacemaker/cib/pause.ts';
 
 type Replacement = {
   readonly first: ResourceState;
@@ -56,7 +58,7 @@ export async function replaceAgent({ first, start, files }: Replacement, io: Rep
       return reportRefusal(step.because, { progress, running, fail: io.fail });
     const says = describeStep(step);
     if (step.do !== 'wait') report('run', { says }, says);
-    await performStep(stepArgv(step, resource, files), exec);
+    for (const argv of listStepArgvs(step, resource, files)) await performStep(argv, exec);
     progress = recordStep(step, progress);
     if (step.do === 'refused') phaseBegan = monotonicMs(); // the rollback has its own time limit
   }
@@ -75,6 +77,7 @@ function recordStep(step: MigrationStep, progress: MigrationProgress): Migration
 function describeStep(step: MigrationStep): string {
   if (step.do === 'refused') return `${step.because}: restoring the old agent`;
   if (step.do === 'set agent') return `agent ocf:${step.agent.provider}:${step.agent.type}`;
+  if (step.do === 'set go_alone') return `parameter go_alone=${step.value ?? ''}`;
   return step.do === 'refresh' ? `refresh on ${step.node}` : step.do;
 }
 
@@ -139,22 +142,36 @@ export async function readResourceState(resource: string, exec: Exec): Promise<R
   return running;
 }
 
+/** Longer than a replacement and its rollback. */
+const pauseMs = 600_000;
+
+/**
+ * Maintenance mode is a pause, which ends by itself if this command dies with its node. The permanent option would
+ * override the pause, even with the value false.
+ */
+function listStepArgvs(
+  step: MigrationStep,
+  resource: string,
+  files: AdoptionCibFiles | undefined,
+): readonly (Argv | undefined)[] {
+  const [since, deletion] = [timeOfDayMs(), deletePropertyArgv('maintenance-mode')];
+  if (step.do === 'maintenance on')
+    return [pauseArgv({ since, until: since + pauseMs, by: describeCaller(), why: 'cfha migrate' }), deletion];
+  return step.do === 'maintenance off' ? [deletion, endPauseArgv] : [stepArgv(step, resource, files)];
+}
+
 function stepArgv(step: MigrationStep, resource: string, files: AdoptionCibFiles | undefined): Argv | undefined {
   switch (step.do) {
-    case 'maintenance on':
-      return setPropertyArgv('maintenance-mode', 'true');
-    case 'maintenance off':
-      return deletePropertyArgv('maintenance-mode');
     case 'set agent':
       if (files === undefined) return setAgentArgv(resource, step.agent);
       return classifyAgent(step.agent) === 'cfpgsql'
         ? pushCibArgv(files.adopted, files.former)
         : pushCibArgv(files.former, files.adopted);
+    case 'set go_alone':
+      return setParameterArgv(resource, 'go_alone', step.value);
     case 'refresh':
       return refreshResourceArgv(resource, step.node);
-    case 'wait':
-    case 'finished':
-    case 'refused':
+    default:
       return undefined;
   }
 }

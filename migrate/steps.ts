@@ -31,6 +31,7 @@ export type MigrationStep =
   | { readonly do: 'maintenance on' | 'maintenance off' }
   | { readonly do: 'refresh'; readonly node: string }
   | { readonly do: 'set agent'; readonly agent: AgentName }
+  | { readonly do: 'set go_alone'; readonly value: 'unproven' | undefined }
   | { readonly do: 'wait'; readonly for: string }
   /** `endedEarly`: another administrator has ended maintenance mode, so Pacemaker may have restarted PostgreSQL. */
   | { readonly do: 'finished'; readonly nothingDone: boolean; readonly endedEarly?: true }
@@ -112,11 +113,28 @@ function findMigrationObstacle(running: ResourceState, progress: MigrationProgre
  * replaces the parameters.
  */
 function listUnsupportedParameters(
-  { parameters }: ResourceState,
+  running: ResourceState,
   { target, replacesParameters }: MigrationProgress,
 ): string[] {
   if (target !== 'pgsql' || replacesParameters === true) return [];
-  return parametersUnknownToPgsql.filter((name) => getOwn(parameters, name) !== undefined);
+  const removed = findGoAloneStep(running, target) === undefined ? [] : ['go_alone'];
+  return parametersUnknownToPgsql.filter(
+    (name) => getOwn(running.parameters, name) !== undefined && !removed.includes(name),
+  );
+}
+
+/**
+ * Without fencing, cfpgsql can never prove that a lost node is down, and so would neither promote a standby nor stop
+ * waiting for one. `go_alone=unproven` keeps the behaviour of pgsql, which does not know that parameter.
+ */
+export function findGoAloneStep(
+  { parameters, lacksFencing }: ResourceState,
+  agent: TargetAgent | undefined,
+): MigrationStep | undefined {
+  if (lacksFencing !== true || parameters['rep_mode'] !== 'sync') return undefined;
+  const [value, present] =
+    agent === 'cfpgsql' ? (['unproven', undefined] as const) : ([undefined, 'unproven'] as const);
+  return parameters['go_alone'] === present ? { do: 'set go_alone', value } : undefined;
 }
 
 const endMaintenanceCommand = 'pcs property set maintenance-mode=false';
@@ -226,7 +244,14 @@ function decideAfterProbes(
  * Returns the step that probes the next node. The primary comes last, because the refresh for a probe deletes the
  * node's operation history. While that history still shows a primary, no standby starts to elect a new one.
  */
-function nextProbeStep(open: readonly string[], running: ResourceState, { done }: MigrationProgress): MigrationStep {
+function nextProbeStep(
+  open: readonly string[],
+  running: ResourceState,
+  { done, replacesParameters }: MigrationProgress,
+): MigrationStep {
+  // The probes record the parameters, so that Pacemaker restarts nothing because of this change.
+  const setting = replacesParameters === true ? undefined : findGoAloneStep(running, classifyAgent(running.agent));
+  if (setting !== undefined) return setting;
   const node = open.find((name) => getOwn(running.probes, name)?.code !== 8) ?? open[0] ?? '';
   const since = done.slice(done.findLastIndex(({ do: move }) => move === 'set agent') + 1);
   return since.some((move) => move.do === 'refresh' && move.node === node)
@@ -271,10 +296,10 @@ function finishMigration({ done, rollback }: MigrationProgress): MigrationStep {
 export function describeMigrationSteps(target: TargetAgent, resource: string): readonly string[] {
   const { provider, type } = agentNames[target];
   return [
-    'maintenance-mode=true: Pacemaker starts, stops and monitors nothing; PostgreSQL and the virtual IP keep running',
-    `primitive ${resource}: agent ocf:${provider}:${type}, everything else unchanged`,
+    'maintenance mode, for at most ten minutes: Pacemaker starts, stops and monitors nothing; PostgreSQL and the virtual IP keep running',
+    `primitive ${resource}: agent ocf:${provider}:${type}`,
     `refresh of ${resource}, one node after the other, the primary last: ${type} probes PostgreSQL`,
-    'if the agent finds the same primary and the same standbys: maintenance-mode=false',
-    `otherwise: agent ocf:${agentNames[otherAgent(target)].provider}:${agentNames[otherAgent(target)].type} again, refresh, maintenance-mode=false`,
+    'if the agent finds the same primary and the same standbys: maintenance mode ends',
+    `otherwise: agent ocf:${agentNames[otherAgent(target)].provider}:${agentNames[otherAgent(target)].type} again, refresh, and maintenance mode ends`,
   ];
 }

@@ -54,6 +54,8 @@ import { findUnfitStandbys } from './servers/fitness.ts';
 import { findCertificateWarnings, findProblemsOfServers } from './servers/own-server.ts';
 import { doubtAddress, findAddressCopies, findUnreachableStandbys } from './servers/reach.ts';
 import { doubtUnmeasuredRoles, doubtUntestedLogins } from './unmeasured.ts';
+import { findUnprovenGoingAlone } from './loss.ts';
+import { findLaxSettings } from './servers/durability.ts';
 
 export const writingConditions: readonly Condition<Region, Problem>[] = [
   { name: 'primary_storage_works', find: findStalledPrimary, needs: ['primary', 'storage'] },
@@ -73,7 +75,12 @@ export const writingConditions: readonly Condition<Region, Problem>[] = [
   serverConditions.applicationMeasured,
 ];
 
-export const lossConditions: readonly Condition<Region, Warning>[] = [serverConditions.commitsProtected];
+export const lossConditions: readonly Condition<Region, Warning>[] = [
+  {
+    ...serverConditions.commitsProtected,
+    find: (region) => [...findLaxSettings(region), ...findUnprovenGoingAlone(region.view)],
+  },
+];
 
 export const failoverConditions: readonly Condition<Region, Problem>[] = [
   { name: 'lost_nodes_fenced', find: ({ blockingFencings }) => blockingFencings, needs: ['fencing'] },

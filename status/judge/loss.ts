@@ -1,6 +1,6 @@
 // What a failure of the primary would lose now, as a number and as a sentence. Pure.
 import { getOwn } from '../../lib/own-property.ts';
-import { findNode, findPrimaryNode, getAttribute } from '../../lib/pacemaker/cib/region-view.ts';
+import { findNode, findPrimaryNode, getAttribute, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { formatSize } from '../../lib/units/size.ts';
 import { listStreamingSuccessors, readSyncState } from '../../lib/pacemaker/standbys.ts';
@@ -11,6 +11,7 @@ import type { Region } from './region.ts';
 import { readApplication } from './servers/application.ts';
 import { describeLaxSetting } from './servers/durability.ts';
 import { readValue } from './servers/members.ts';
+import { act, type Warning } from './finding.ts';
 
 /**
  * `lossBytes`: the WAL of acknowledged commits that no standby has on disk, at most; missing if that is unknown or has
@@ -87,4 +88,16 @@ function judgeSynchronousLoss(region: Region, names: string): PossibleLoss {
 function describeTime(lagSeconds: number | undefined, ageSeconds: number | undefined): string {
   if (lagSeconds !== undefined) return ` (${lagSeconds.toFixed(2)} s)`;
   return ageSeconds === undefined ? '' : `, as of ${ageSeconds.toFixed(0)} s ago`;
+}
+
+/** Only a cluster without fencing needs that value. */
+export function findUnprovenGoingAlone({ parameters, stonith, resource }: View): readonly Warning[] {
+  if (!stonith || parameters['rep_mode'] !== 'sync' || parameters['go_alone'] !== 'unproven') return [];
+  return [
+    {
+      code: 'COMMITS_UNPROTECTED',
+      says: 'go_alone is unproven, so a network partition can lose acknowledged commits',
+      todo: act(`remove that parameter, which restarts PostgreSQL: pcs resource update ${resource} go_alone=`),
+    },
+  ];
 }

@@ -27,6 +27,7 @@ import { mergeHostAccess } from '../../files/host-access.ts';
 import { listAgentParameters, usesTls } from '../../../region/file/schema.ts';
 import { isOwnAgent } from '../../../meta/agent-names.ts';
 import { parseConninfoOrEmpty } from '../../../lib/postgres/client/conninfo.ts';
+import { timeOfDayMs } from '../../../lib/host/clock.ts';
 
 /**
  * Returns the findings that block or affect `cfha adopt`, or `cfha adopt --release`, which undoes the adoption.
@@ -36,14 +37,17 @@ export function listAdoptionFindings(context: RegionContext, facts: Facts, isBui
   const { adoption, spec } = context;
   const { postgresql: resource } = spec.cluster.resources;
   if (adoption === undefined) return [];
-  const { resources, properties } = findClusterFacts(facts)?.configuration ?? emptyConfiguration;
-  const found = getOwn(resources, resource);
+  const configuration = findClusterFacts(facts)?.configuration ?? emptyConfiguration;
+  const found = getOwn(configuration.resources, resource);
   if (!isBuilt || found === undefined) return [{ code: 'ADOPT_NO_CLUSTER', resource }];
   const isAdopted = isOwnAgent(found.agent);
-  if (isSameValue('true', properties['maintenance-mode'])) return [buildMaintenanceModeFinding(resource, isAdopted)];
+  if (isInMaintenance(configuration)) return [buildMaintenanceModeFinding(resource, isAdopted)];
   if (adoption === 'release') return listSavedConfigurationFindings(context, facts, isAdopted);
   return listAdoptionReadinessFindings(context, facts, found);
 }
+
+const isInMaintenance = ({ properties, pausedUntilMs = 0 }: typeof emptyConfiguration): boolean =>
+  isSameValue('true', properties['maintenance-mode']) || pausedUntilMs > timeOfDayMs();
 
 function listAdoptionReadinessFindings(context: RegionContext, facts: Facts, found: ConfiguredResource): Message[] {
   return [

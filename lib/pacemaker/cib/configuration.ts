@@ -10,6 +10,7 @@ import { streamsFromOtherSite } from './site-role.ts';
 import { parseScore } from './values.ts';
 import { readFenceSetup, type FenceSetup } from '../fencing/setup.ts';
 import { parseNodeChangeId } from '../node-change.ts';
+import { readMaintenance } from './pause.ts';
 
 export type ConfiguredOperation = { readonly name: string; readonly interval: string } & Values;
 
@@ -34,6 +35,8 @@ export type Configuration = {
   /** By their names before Pacemaker 3.0.2. `propertyNames`: as the CIB has them. */
   readonly properties: Values;
   readonly propertyNames?: readonly string[];
+  /** The end of the last pause, in ms since 1970. */
+  readonly pausedUntilMs?: number | undefined;
   readonly resourceDefaults: Values;
   /**
    * Set if this cluster is the standby in a pair of sites. The resource's parameters then include the overrides that
@@ -79,6 +82,7 @@ export function parseCibConfiguration(xml: string): Configuration {
     fenceSetup: readFenceSetup(cib, 0),
     properties: normalizePropertyNames(properties),
     propertyNames: Object.keys(properties),
+    pausedUntilMs: readMaintenance(cib.options, 0).pause?.until,
     resourceDefaults,
     ...(streamsFromOtherSite(resources) ? { followsSite: true } : {}),
     ...(changingNodes.length > 0 ? { changingNodes } : {}),

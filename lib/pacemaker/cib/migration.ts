@@ -7,17 +7,7 @@ import { readMaintenance } from './pause.ts';
 import { parseCib } from './sections.ts';
 import type { AgentName } from '../../../meta/agent-names.ts';
 import { parseReaders } from '../node-roles.ts';
-
-/** Returns the command that sets a cluster property. crm_attribute(8) */
-export function setPropertyArgv(name: string, value: string): Argv {
-  return [
-    'crm_attribute',
-    '--type=crm_config',
-    '--set-name=cib-bootstrap-options',
-    `--name=${name}`,
-    `--update=${value}`,
-  ];
-}
+import { buildCluster } from './state.ts';
 
 /** Returns the command that deletes a cluster property, so that its default applies. crm_attribute(8) */
 export function deletePropertyArgv(name: string): Argv {
@@ -31,6 +21,13 @@ export function deletePropertyArgv(name: string): Argv {
 export function setAgentArgv(resource: string, agent: AgentName): Argv {
   const xml = `<primitive id="${resource}" class="ocf" provider="${agent.provider}" type="${agent.type}"/>`;
   return ['cibadmin', '--modify', '--scope=resources', `--xml-text=${xml}`];
+}
+
+/** Returns the command that sets a parameter of a resource, or deletes it. crm_resource(8) */
+export function setParameterArgv(resource: string, name: string, value: string | undefined): Argv {
+  const what =
+    value === undefined ? [`--delete-parameter=${name}`] : [`--set-parameter=${name}`, `--parameter-value=${value}`];
+  return ['crm_resource', `--resource=${resource}`, ...what];
 }
 
 export function setAgentInFileArgv(file: string, resource: string, agent: AgentName): Argv {
@@ -69,6 +66,7 @@ export type ResourceState = {
   readonly agent: AgentName | undefined;
   readonly parameters: Values;
   readonly hasReaders?: true | undefined;
+  readonly lacksFencing?: true | undefined;
   readonly maintenance: boolean;
   /**
    * The last operation of the resource on each online node, by node name; undefined if the resource has not been probed
@@ -82,7 +80,8 @@ export type ResourceState = {
  * `now`: the time in ms since 1970, which decides whether a `cfha pause` (maintenance mode with an end time) has ended.
  */
 export function parseResourceState(xml: string, resource: string, now = 0): ResourceState {
-  const { resources, options, status } = parseCib(xml);
+  const cib = parseCib(xml);
+  const { resources, options, status } = cib;
   const primitive = descendants(resources, 'primitive').find((element) => getElementId(element) === resource);
   const { provider, type } = primitive?.attributes ?? {};
   const online = children(status, 'node_state').filter(({ attributes }) => attributes['join'] === 'member');
@@ -90,6 +89,7 @@ export function parseResourceState(xml: string, resource: string, now = 0): Reso
     agent: provider === undefined || type === undefined ? undefined : { provider, type },
     parameters: readNvpairs(children(primitive, 'instance_attributes')),
     hasReaders: parseReaders(readNvpairs(children(primitive, 'meta_attributes'))).size > 0 || undefined,
+    lacksFencing: !buildCluster(cib, resource).fencing || undefined,
     maintenance: readMaintenance(options, now).maintenance,
     probes: Object.fromEntries(
       online.map((state) => [state.attributes['uname'] ?? '', findLastOperation(state, resource)]),

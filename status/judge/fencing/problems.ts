@@ -112,18 +112,29 @@ function describeAge(tests: readonly DeviceTest[]): string {
 
 function findMissingFencing(view: View): readonly Problem[] {
   const { stonith, stonithOption = 'stonith-enabled', devices, watchdogFencing } = view;
-  if (!stonith)
-    return [
-      {
-        code: 'FENCING_OFF',
-        answer: 'no',
-        says: `fencing is off (${stonithOption}=false)`,
-        todo: act(`pcs property set ${stonithOption}=true`),
-      },
-    ];
-  if (devices.length > 0 || watchdogFencing === true) return [];
-  const todo = act('cfha apply REGION.yaml; without a region file, create a fence device');
-  return [{ code: 'FENCE_DEVICE_MISSING', answer: 'no', says: 'the cluster has no fence device', todo }];
+  const hasDevice = devices.length > 0 || watchdogFencing === true;
+  const addDevice = 'cfha apply REGION.yaml; without a region file, create a fence device';
+  if (stonith)
+    return hasDevice
+      ? []
+      : [{ code: 'FENCE_DEVICE_MISSING', answer: 'no', says: 'the cluster has no fence device', todo: act(addDevice) }];
+  // With fencing on and no device, Pacemaker starts nothing.
+  const enable = `pcs property set ${stonithOption}=true`;
+  const todo = act(hasDevice ? enable : `${addDevice} with pcs stonith create, and only then: ${enable}`);
+  return [
+    {
+      code: 'FENCING_OFF',
+      answer: 'no',
+      says: `fencing is off (${stonithOption}=false)${describeUnfencedLoss(view)}`,
+      todo,
+    },
+  ];
+}
+
+function describeUnfencedLoss({ parameters }: View): string {
+  return parameters['rep_mode'] === 'sync' && parameters['go_alone'] !== 'unproven'
+    ? ', so after the loss of a node no standby is promoted, and commits wait for a lost standby'
+    : '';
 }
 
 function describeFencing(event: FenceEvent): string {

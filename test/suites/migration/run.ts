@@ -8,6 +8,7 @@ import { adoption, beginAdoption } from './adoption.ts';
 import { beginMixed, mixed } from './mixed.ts';
 import { beginWalk, walk } from './walk.ts';
 import { wiki } from './wiki.ts';
+import { beginUnfenced, unfenced } from './unfenced.ts';
 
 await runSuite({
   labels: ['data-safety'],
@@ -17,6 +18,7 @@ await runSuite({
     ...casesOf({ name: 'adopt', level: 'full', begin: beginAdoption, steps: adoption }),
     ...casesOf({ name: 'wiki', level: 'full', begin: buildAfterWiki, steps: wiki }),
     ...casesOf({ name: 'mixed', level: 'full', begin: beginMixed, steps: mixed }),
+    ...casesOf({ name: 'unfenced', level: 'full', begin: beginUnfenced, steps: unfenced }),
     ...casesOf({ name: 'kills', level: 'full', begin: beginDrill, steps: kills }),
   ],
   play: onTestbed({ name: 'migration' }),

@@ -20,7 +20,7 @@ export async function beginWalk(stage: Stage): Promise<void> {
   await Promise.all(stage.nodes.map((node) => install(stage, node)));
 }
 
-async function migrateTo(stage: Stage, agent: AgentName, ...options: readonly string[]): Promise<void> {
+export async function migrateTo(stage: Stage, agent: AgentName, ...options: readonly string[]): Promise<void> {
   await expectSameServers(stage, async (primary) => {
     const argv = ['cfha', 'migrate', 'postgresql', '--yes', ...options];
     await expectPlanOnHosts(stage, /^1\. /m, () => stage.must(primary, [...argv, '--plan']));

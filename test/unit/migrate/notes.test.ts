@@ -20,10 +20,10 @@ describe('what cfha migrate prints before it replaces pgsql', () => {
     expect(notes({ rep_mode: 'async', restart_on_promote: 'false' })).toBe('');
   });
 
-  it('is one box for synchronous replication, with the parameter of the former behaviour', () => {
+  it('is one box for synchronous replication', () => {
     const box = notes({ rep_mode: 'sync' });
     const lines = box.trimEnd().split('\n');
-    expect(box).toContain('pcs resource update db go_alone=unproven');
+    expect(box).toContain('commits wait longer');
     expect(new Set(lines.map((line) => line.length))).toEqual(new Set([78]));
     expect(lines.filter((line) => line.startsWith('+'))).toHaveLength(2);
   });

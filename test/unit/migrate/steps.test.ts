@@ -8,7 +8,7 @@ import {
   type MigrationProgress,
   type TargetAgent,
 } from '../../../migrate/steps.ts';
-import { parseResourceState, setPropertyArgv, type ResourceState } from '../../../lib/pacemaker/cib/migration.ts';
+import { parseResourceState, type ResourceState } from '../../../lib/pacemaker/cib/migration.ts';
 import { agentAlias, type AgentName } from '../../../meta/agent-names.ts';
 
 /** A simulated running cluster. `lacking`: nodes on which the new agent is not installed. */
@@ -275,10 +275,6 @@ describe('a migration', () => {
       before: listMonitorExitCodes(cluster.now),
     };
     expect(nextMigrationStep(cluster.now, progress)).toEqual({ do: 'wait', for: 'maintenance mode' });
-  });
-
-  it('sets the property that has precedence, also beside an ended pause', () => {
-    expect(setPropertyArgv('maintenance-mode', 'true')).toContain('--set-name=cib-bootstrap-options');
   });
 
   it('of another agent is refused', () => {
