@@ -21,7 +21,7 @@ import {
 } from '../region/inventory/paths.ts';
 import { listRouteFiles } from './files/network/routes.ts';
 import type { Passwords } from '../region/file/passwords.ts';
-import { listRolePasswords } from './files/roles.ts';
+import { listRolePasswords, type WantedRole } from './files/roles.ts';
 import { createVerifier } from '../lib/postgres/sql/password-verifier.ts';
 import type { ReaderInput } from '../lib/host/system-files/readers.ts';
 import { listLogrotateFiles, formatServerSettings } from './files/server-settings.ts';
@@ -104,6 +104,8 @@ export type RegionContext = {
   readonly adoption?: AdoptionMode | undefined;
   /** The name of the lost node that a new machine replaces (--replace). `layout.first` is then another node. */
   readonly replaced?: string | undefined;
+  /** The roles as the last applied region files described them. A role may be listed once for each file. */
+  readonly formerRoles?: readonly WantedRole[] | undefined;
   readonly move?: MoveStage;
   /** While the nodes change: those that join. `spec` then also has the nodes that leave. */
   readonly joining?: readonly string[];

@@ -48,6 +48,7 @@ import { checkInstalledExecutables } from './look/installed-executable.ts';
 import { classifyFindings, reportFailedPreflight } from './preflight/classified-findings.ts';
 import { listUnloggedLosses } from './preflight/unlogged.ts';
 import { findRemovalProblems } from './nodes/removal-option.ts';
+import { readFormerRoles } from './applied/former-roles.ts';
 
 /**
  * Builds a region, corrects its differences from the region file, or continues an interrupted run. Returns the exit
@@ -131,7 +132,7 @@ async function surveyAndBootstrap(
     ...listSurveyFindings(request, spec, surveys),
     ...returned.map((one): Message => ({ code: 'HOST_LOST', ...one })),
   ];
-  const context = buildContextFromSurveys(
+  const surveyed = buildContextFromSurveys(
     {
       spec,
       passwords,
@@ -144,13 +145,19 @@ async function surveyAndBootstrap(
     },
     usable,
   );
-  if ('code' in context) {
-    const all = [...findings, ...(usable.length === 0 ? [] : [context])];
+  if ('code' in surveyed) {
+    const all = [...findings, ...(usable.length === 0 ? [] : [surveyed])];
     return reportFailedPreflight({ request, installedPackages }, classifyFindings(all, accepted));
   }
   // All further tests need cfha on the nodes.
   if (findings.some(({ code }) => code === 'NOT_BUILT' || code === 'MACHINE_DIFFERS'))
     return reportFailedPreflight({ request, installedPackages }, classifyFindings(findings, accepted));
+  const formerRoles = await readFormerRoles(
+    hosts,
+    usable.map(({ host }) => host),
+    spec.region,
+  );
+  const context = { ...surveyed, formerRoles };
   const log = await openRunLog(request, listSecrets(context));
   const sideEffects = createSideEffects(
     {

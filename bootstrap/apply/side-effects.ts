@@ -36,7 +36,10 @@ export function createSideEffects(given: SideEffectOptions, names: readonly stri
   // unchanged file again.
   const known = new Map<string, KnownHash | undefined>();
   const collectHostFacts = async (name: string): Promise<{ name: string; host: HostFacts } | { lost: Message }> => {
-    const request = { ...buildLookRequest(context.spec, context.layout, name), known: known.get(name) };
+    const request = {
+      ...buildLookRequest(context.spec, context.layout, name, context.formerRoles),
+      known: known.get(name),
+    };
     const seen = await takeLook(hosts, name, lookCall, buildCallCommand(lookCall, request));
     if ('lost' in seen) return seen;
     const { answer } = seen;

@@ -88,6 +88,31 @@ export function listAttributeCorrections(role: WantedRole, found?: readonly stri
 }
 
 /**
+ * Returns what a role still has from an earlier region file, although the present file (`wanted`) no longer names it.
+ * A role that has left the file loses its login too. `found`: see `listAttributeCorrections`.
+ */
+export function listRevocations(
+  former: WantedRole,
+  wanted: WantedRole | undefined,
+  found: readonly string[],
+): Correction[] {
+  const { name, connections, member_of: groups } = former;
+  const revoke = (attribute: string, sql: string): Correction[] =>
+    found.includes(attribute) ? [{ says: attribute, sql }] : [];
+  return [
+    ...(['login', ...rolePrivileges] as const)
+      .filter((right) => former[right] === true && wanted?.[right] === undefined)
+      .flatMap((right) => revoke(right, formatAlterRoleSql(name, `NO${right.toUpperCase()}`))),
+    ...(connections === undefined || wanted?.connections !== undefined
+      ? []
+      : revoke(`connections ${connections}`, formatAlterRoleSql(name, 'CONNECTION LIMIT -1'))),
+    ...groups
+      .filter((group) => wanted?.member_of.includes(group) !== true)
+      .flatMap((group) => revoke(`member of ${group}`, `REVOKE "${group}" FROM "${name}";\n`)),
+  ];
+}
+
+/**
  * SQL functions that pg_rewind calls on the primary. Bootstrap allows the replication role to execute them.
  * https://www.postgresql.org/docs/current/app-pgrewind.html#id-1.9.5.9.7
  */

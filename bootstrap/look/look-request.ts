@@ -13,7 +13,7 @@ import { findRepository, pgbackrestArgv, repositoryFiles } from '../../region/re
 import { serviceUser } from '../files/data-directory.ts';
 import { jobFilePaths, jobs } from '../files/jobs.ts';
 import { monitoringUnits } from '../files/monitoring.ts';
-import { listDatabases } from '../files/roles.ts';
+import { listDatabases, type WantedRole } from '../files/roles.ts';
 import { buildSbdQuestion, sbdSettingsPath, sbdUnit } from '../files/sbd.ts';
 import { buildLabelQuestion } from '../files/selinux.ts';
 import { deriveNodeStorage, deriveWalStorage, findWalVolume, listMounts } from '../files/storage.ts';
@@ -47,7 +47,11 @@ function findOwnArchive(spec: RegionSpec): string | undefined {
 
 const infoWords = ['--io-timeout=3', '--log-level-stderr=error', '--output=json', 'info'];
 
-function buildPostgresQuestion(spec: RegionSpec, layout: NodeLayout): NodeQuestion['postgres'] {
+function buildPostgresQuestion(
+  spec: RegionSpec,
+  layout: NodeLayout,
+  formerRoles?: readonly WantedRole[],
+): NodeQuestion['postgres'] {
   const { data, bindir, building } = layout;
   const [repository, volume] = [findRepository(spec), findWalVolume(spec)];
   const certificate = usesTls(spec) ? certificateFilePath(layout) : undefined;
@@ -56,7 +60,7 @@ function buildPostgresQuestion(spec: RegionSpec, layout: NodeLayout): NodeQuesti
     bindir,
     port: spec.postgres.port,
     socket: listAgentParameters(spec)['socketdir'] ?? '',
-    sql: formatServerFactsSql(spec),
+    sql: formatServerFactsSql(spec, formerRoles),
     extended: listDatabases(spec).flatMap(({ name, extensions }) => (extensions.length > 0 ? name : [])),
     vip: spec.vip && { address: spec.vip.address, role: spec.postgres.replication.user, certificate },
     programs: listArchivePrograms(spec),
@@ -70,6 +74,7 @@ export function buildLookRequest(
   spec: RegionSpec,
   layout: NodeLayout,
   name = layout.first.name,
+  formerRoles?: readonly WantedRole[],
 ): LookRequest & Readonly<{ node: NodeQuestion }> {
   const timers = findOwnArchive(spec) === undefined ? [] : [pruneTimerUnit];
   return {
@@ -84,7 +89,7 @@ export function buildLookRequest(
       logDirectory: groupLogDirectory,
       version: layout.version,
       extensions: [...new Set(listDatabases(spec).flatMap(({ extensions }) => extensions))],
-      postgres: buildPostgresQuestion(spec, layout),
+      postgres: buildPostgresQuestion(spec, layout, formerRoles),
       devices: {
         mounts: listMounts(spec, layout, name),
         storage: deriveNodeStorage(spec, layout, name),

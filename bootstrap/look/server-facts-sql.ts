@@ -5,7 +5,7 @@ import { standbyLimitNames } from '../../lib/postgres/settings/standby-limits.ts
 import { isNoPauseSql } from '../../lib/postgres/summarizer/pause-line.ts';
 import { agentFilePattern } from '../../meta/agent-names.ts';
 import { listAgentParameters, type RegionSpec } from '../../region/file/schema.ts';
-import { formatLacksRewindGrantsSql, listRoles, publicPasswords } from '../files/roles.ts';
+import { formatLacksRewindGrantsSql, listRoles, publicPasswords, type WantedRole } from '../files/roles.ts';
 import { formatServerUseSql } from '../setting-changes/server-use.ts';
 
 /**
@@ -24,8 +24,8 @@ import { formatServerUseSql } from '../setting-changes/server-use.ts';
  * A line of pg_hba.conf counts as valid if pg_hba_file_rules shows its type, even with an error. For example, a
  * `hostssl` line has both a type and an error while `ssl` is off.
  */
-export function formatServerFactsSql(spec: RegionSpec): string {
-  const roles = [...listRoles(spec).map(({ name }) => name), healthRole, ...publicPasswords.keys()]
+export function formatServerFactsSql(spec: RegionSpec, formerRoles: readonly WantedRole[] = []): string {
+  const roles = [...[...listRoles(spec), ...formerRoles].map(({ name }) => name), healthRole, ...publicPasswords.keys()]
     .map((name) => `'${name}'`)
     .join(', ');
   const options = parseServerOptions(listAgentParameters(spec)['start_opt'] ?? '', 'start_opt');

@@ -14,11 +14,24 @@ export type ShownDifference = Difference & Readonly<{ in_force?: string | undefi
 
 export const isListKey = (key: string): boolean => key.endsWith('[]');
 
+/** A database or an extension holds data, so cfha drops none. */
+const undroppedKeys = /^postgres\.(database\.extensions|databases\[.*\]\.)/;
+
 export function formatDifference({ key, before, after, in_force: inForce, restart }: ShownDifference): string {
   const value = after ?? before;
   if (value === undefined) return `${key}: another secret`;
-  if (isListKey(key)) return `${key.slice(0, -2)}: ${after === undefined ? 'remove' : 'add'} ${value}`;
+  const entry = formatEntryChange({ key, before, after }, value);
+  if (entry !== undefined) return entry;
   return `${key}: ${formatValue(before ?? inForce)} -> ${formatValue(after)}${restart === true ? ', after a restart' : ''}`;
+}
+
+function formatEntryChange({ key, after }: Difference, value: string): string | undefined {
+  const list = key.replace(/\[]$/, '');
+  if (after === undefined && undroppedKeys.test(key))
+    return `${list}: ${value} is no longer in the file, and stays on the server`;
+  if (key === 'postgres.locale')
+    return `${key}: ${after ?? 'the default'} for a new instance; the databases keep theirs`;
+  return isListKey(key) ? `${list}: ${after === undefined ? 'remove' : 'add'} ${value}` : undefined;
 }
 
 const formatValue = (value = '(not set)'): string => (value === '' ? "''" : value);

@@ -177,7 +177,11 @@ export const postgresSchema = mapping({
   replication: key(replicationSchema, 'streaming replication'),
   database: key(applicationDatabaseSchema, 'the application’s database'),
   databases: key(databasesSchema.default([]), 'more databases', 'none; cfha drops no database'),
-  roles: key(rolesSchema.default([]), 'more roles', 'none; cfha drops no role'),
+  roles: key(
+    rolesSchema.default([]),
+    'more roles',
+    'none; a role that leaves the list loses its login and what the file gave it, and is not dropped',
+  ),
   source: key(
     sourceSchema.optional(),
     'an existing database that the region takes over, in one of seven ways; `in_place`, `tar`, `clone` and `backup` need the same major version ([all ways](build/bring-your-database.md))',

@@ -11,7 +11,7 @@ import {
 } from '../../../lib/config-file/values.ts';
 import { anyRoleName, databaseName, roleName } from './names.ts';
 
-const omittedPrivilegeText = 'unchanged; a new role lacks the right';
+const omittedPrivilegeText = 'revoked if the last applied file gave it, else unchanged; a new role lacks the right';
 
 export const rolesSchema = valueList(
   mapping({
@@ -37,12 +37,12 @@ export const rolesSchema = valueList(
     connections: key(
       integer(1, 10_000).optional(),
       'connection limit of the role',
-      'unchanged; a new role has no limit',
+      'lifted if the last applied file set it, else unchanged; a new role has no limit',
     ),
     member_of: key(
       valueList(anyRoleName, 'a list of roles', [0, 100]).default([]),
       'roles of which this role is a member: roles defined in this file, or predefined roles such as `pg_monitor`',
-      'none; cfha revokes no membership',
+      'none; a membership that the last applied file gave is revoked',
     ),
   }),
   'a list of roles, each { name, password, … }',

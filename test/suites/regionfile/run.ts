@@ -6,6 +6,7 @@ import { runSuite } from '../../harness/suite/suite.ts';
 import { expect } from '../../harness/waiting.ts';
 import { accessCases } from './access.ts';
 import { settingsCases } from './settings.ts';
+import { keysCase } from './keys.ts';
 
 /** The fence device has 10.77.0.1. */
 async function changeVirtualIp(stage: Stage): Promise<void> {
@@ -26,6 +27,6 @@ const virtualIpCase: RegionCase = {
 };
 
 await runSuite({
-  cases: [...accessCases, ...settingsCases, ...tlsCases, virtualIpCase],
+  cases: [...accessCases, ...settingsCases, ...tlsCases, keysCase, virtualIpCase],
   play: onTestbed({ from: 'bootstrapped', ends: 'otherwise' }),
 });

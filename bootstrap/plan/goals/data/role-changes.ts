@@ -10,6 +10,7 @@ import {
   formatCreateRoleSql,
   formatRewindGrantsSql,
   listAttributeCorrections,
+  listRevocations,
   listRolePasswords,
   listRoles,
   publicPasswords,
@@ -28,9 +29,25 @@ export function listRoleChanges(context: RegionContext, server: ServerFacts): re
   if (server.state !== 'primary') return [];
   return [
     ...listPublicPasswordRemovals(server),
+    ...listWithdrawals(context, server),
     ...listRoles(context.spec).flatMap((role) => findRoleChange(context, server, role) ?? []),
     ...listHealthRoleChanges(server),
   ];
+}
+
+function listWithdrawals(
+  { spec, formerRoles = [] }: RegionContext,
+  { attributes }: PrimaryFacts,
+): readonly RoleChange[] {
+  return [...Map.groupBy(formerRoles, ({ name }) => name)].flatMap(([role, versions]) => {
+    const wanted = listRoles(spec).find(({ name }) => name === role);
+    const all = versions.flatMap((former) => listRevocations(former, wanted, getOwn(attributes, role) ?? []));
+    const rights = new Map(all.map(({ says, sql }) => [says, sql]));
+    if (rights.size === 0) return [];
+    const says = `role ${role} has what the region file no longer gives it: ${[...rights.keys()].join(', ')}`;
+    const effect = rights.has('login') ? `role ${role} can no longer log in; its open sessions stay` : undefined;
+    return { role, says, sql: [...rights.values()].join(''), effect };
+  });
 }
 
 /** Also covers the roles that the region file no longer names. */
