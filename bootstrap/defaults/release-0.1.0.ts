@@ -12,6 +12,7 @@ import { withoutWorkAhead } from './release-1.0.0.ts';
 import { renewFiles, type ChangedDefault, type EarlierRelease } from './release.ts';
 import { formerHeader, toFormerText } from './texts-0.1.0.ts';
 import { toFormerFirewallText } from './release-1.2.0.ts';
+import { toFormerRoutes } from './release-1.3.0.ts';
 
 const rewordFiles: ChangedDefault = (host, { spec, serverFiles, archiveFiles, firewallFiles, routeFiles }) =>
   renewFiles(
@@ -20,7 +21,7 @@ const rewordFiles: ChangedDefault = (host, { spec, serverFiles, archiveFiles, fi
     ({ path, content }) =>
       path === firewallScriptPath
         ? formatFormerFirewallScript(spec)
-        : toFormerText(withoutWorkAhead(toFormerFirewallText({ path, content }, spec), spec)),
+        : toFormerText(toFormerRoutes(withoutWorkAhead(toFormerFirewallText({ path, content }, spec), spec))),
   );
 
 const markAccessRules: ChangedDefault = ({ access }, { spec, passwords, accessFile }) => {

@@ -22,7 +22,7 @@ export const chosenSettingsHeading = '# postgres.settings of the region file.';
  * Returns cfha.conf, which postgresql.conf includes. A setting in `postgres.settings` replaces cfha's default for that
  * setting.
  */
-export function formatServerSettings(spec: RegionSpec, layout: Pick<NodeLayout, 'home'>): string {
+export function formatServerSettings(spec: RegionSpec, layout: Pick<NodeLayout, 'home' | 'hasSyncfs'>): string {
   const settings = Object.entries(spec.postgres.settings);
   const isReplaced = (line: string) => settings.some(([name]) => line.startsWith(`${name} = `));
   const own = formatBaseSettings(spec, layout)
@@ -34,7 +34,7 @@ export function formatServerSettings(spec: RegionSpec, layout: Pick<NodeLayout, 
 }
 
 /** Returns the lines that cfha itself writes into cfha.conf, before `postgres.settings` is applied. */
-function formatBaseSettings(spec: RegionSpec, layout: Pick<NodeLayout, 'home'>): string {
+function formatBaseSettings(spec: RegionSpec, layout: Pick<NodeLayout, 'home' | 'hasSyncfs'>): string {
   const sizes = spec.postgres.application === 'manageiq' ? manageiqSizes : '';
   return `${formatRegionMarkerLine(spec)}
 # Written by cfha bootstrap: change postgres.settings of the region file, not this file.
@@ -60,7 +60,7 @@ wal_retrieve_retry_interval = '1s'
 # In synchronous mode commits wait until a standby that does not answer is disconnected.
 wal_sender_timeout = '15s'
 
-${formatCrashSettings(spec)}${formatMemorySettings(spec)}${sizes}${formatSlotSettings(spec)}${logSettings[spec.postgres.log.rotate]}${formatLogShippingSettings(spec)}${formatArchiveSettings(spec)}${formatArchiveTimeout(spec)}${formatBackupSettings(spec)}${formatTlsSettings(spec, layout)}`;
+${formatCrashSettings(spec)}${layout.hasSyncfs === true ? syncfsSettings : ''}${formatMemorySettings(spec)}${sizes}${formatSlotSettings(spec)}${logSettings[spec.postgres.log.rotate]}${formatLogShippingSettings(spec)}${formatArchiveSettings(spec)}${formatArchiveTimeout(spec)}${formatBackupSettings(spec)}${formatTlsSettings(spec, layout)}`;
 }
 
 /** Whether standbys synchronise the primary's logical replication slots (PostgreSQL 17). */
@@ -84,6 +84,11 @@ restart_after_crash = off
 
 `;
 }
+
+export const syncfsSettings = `# A crash recovery would otherwise flush each file, which takes minutes with many tables.
+recovery_init_sync_method = syncfs
+
+`;
 
 /** A segment that ends early keeps its 16 MB unless it is compressed. */
 export function formatArchiveTimeout(spec: RegionSpec): string {

@@ -31,6 +31,7 @@ import { buildMonitoringRunningGoals } from './goals/monitoring.ts';
 import { buildJobsInstalledGoal } from './goals/jobs.ts';
 import { buildFenceDirectoryGoal } from './goals/corosync/fence-directory.ts';
 import { buildJoinDelayGoal } from './goals/corosync/join-delay.ts';
+import { buildPacemakerUnitGoal } from './goals/corosync/pacemaker-unit.ts';
 
 /** Returns all goals of a region, in the order in which bootstrap reaches them. */
 export function listGoals(context: RegionContext): Goal[] {
@@ -77,6 +78,7 @@ export function listGoalGroups(
       nodes.buildPcsdRunningGoal,
       cluster.buildDefaultClusterRemovedGoal,
       buildFenceDirectoryGoal,
+      buildPacemakerUnitGoal,
       ...membership,
       buildSbdGoals,
       buildWatchdogPreparedGoals,

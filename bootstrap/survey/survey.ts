@@ -23,6 +23,8 @@ export type Survey = {
   readonly root: boolean;
   /** The processor architecture (`uname -m`), such as `x86_64`. */
   readonly machine: string;
+  /** The release of Linux (`uname -r`). */
+  readonly kernel?: string;
   readonly family: 'debian' | 'redhat' | 'other';
   /** Distribution and version from /etc/os-release, such as `debian 12`. */
   readonly system: string;
@@ -136,6 +138,7 @@ export function formatSurveyScript(programs: readonly string[], agents: readonly
 echo "name $(uname -n)"
 echo "uid $(id -u)"
 echo "machine $(uname -m)"
+echo "kernel $(uname -r)"
 if [ -e /etc/debian_version ]; then echo 'family debian'; elif [ -e /etc/redhat-release ]; then echo 'family redhat'; fi
 [ -r /etc/os-release ] && (. /etc/os-release; echo "system $ID \${VERSION_ID:-}")
 for program in ${programs.join(' ')}; do
@@ -194,6 +197,7 @@ export function parseSurvey(result: Result): Survey {
     name: getTrimmedValue(answer, 'name').toLowerCase(),
     root: answer.one('uid') === '0',
     machine: getTrimmedValue(answer, 'machine'),
+    kernel: getTrimmedValue(answer, 'kernel'),
     family: family === 'debian' || family === 'redhat' ? family : 'other',
     system: getTrimmedValue(answer, 'system'),
     programs: answer.all('program'),

@@ -12,6 +12,7 @@ type InstalledSoftware = Readonly<{
   servers: Readonly<Record<number, string>>;
   versions: Readonly<Record<string, string>>;
   vipSupportsNodad: boolean;
+  kernel?: string;
 }>;
 
 /**
@@ -46,6 +47,8 @@ export type NodeLayout = {
    */
   readonly vipSupportsNodad: boolean;
   readonly pacemakerVersion: string | undefined;
+  /** Set if a crash recovery can safely flush whole file systems, instead of each file. */
+  readonly hasSyncfs?: true;
 };
 
 /**
@@ -83,5 +86,12 @@ export function findNodeLayout(spec: RegionSpec, survey: InstalledSoftware, vers
     serviceSettings: survey.family === 'debian' ? '/etc/default' : '/etc/sysconfig',
     vipSupportsNodad: survey.vipSupportsNodad,
     pacemakerVersion: survey.versions['pacemaker'],
+    ...(version >= 14 && reportsSyncfsErrors(survey) && { hasSyncfs: true }),
   };
+}
+
+/** Before Linux 5.8, syncfs(2) succeeds although a write has failed. */
+function reportsSyncfsErrors({ kernel = '' }: InstalledSoftware): boolean {
+  const [major = 0, minor = 0] = kernel.split('.').map((part) => Number.parseInt(part));
+  return major > 5 || (major === 5 && minor >= 8);
 }

@@ -4,6 +4,7 @@ import { buildAdoptionCibPaths } from '../../lib/pacemaker/cib/migration.ts';
 import { listFenceDevices, listFenceSecretPaths } from './fence-devices.ts';
 import type { RegionSpec } from '../file/schema.ts';
 import { monitoringFile } from '../../lib/pacemaker/status-record.ts';
+import { pacemakerDropInPath } from '../../lib/pacemaker/drop-in.ts';
 
 export { savedCibFile } from '../../lib/pacemaker/cib/file.ts';
 export { compressionRecordFile } from '../../meta/wal/archive.ts';
@@ -56,6 +57,7 @@ export function listComparedFiles(spec: RegionSpec, layout: NodePaths): string[]
     firewallScriptPath,
     firewallUnitPath,
     fenceDirectoryDropInPath,
+    pacemakerDropInPath,
     joinDelayDropInPath,
     ...(spec.nodes.some(({ routes }) => routes.length > 0) ? [routesScriptPath, routesUnitPath] : []),
     ...(spec.postgres.log.rotate === 'logrotate' ? [logrotatePath] : []),

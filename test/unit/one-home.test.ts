@@ -87,11 +87,11 @@ test('only the services that docs/internals/threat-model.md names lack a sandbox
       .map(([, command]) => command),
   );
   expect(unconfined.toSorted()).toEqual([
+    "['/bin/sh', '-c', `while sleep 3; do ${routesScriptPath}; done`]",
     "['/etc/cfha/firewall', 'start']",
     "['/sbin/ip', 'address', 'replace', ...place, ...flags]",
     "['/usr/bin/env', `${bindir}/postgres`, '-D', data, ...options]",
     "[`${bindir}/postgres`, '-D', data]",
-    '[routesScriptPath]',
     'argv', // the scheduled switchover
   ]);
 });

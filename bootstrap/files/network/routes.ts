@@ -5,12 +5,14 @@ import type { Node } from '../../../region/file/schema.ts';
 
 /**
  * Returns the script and the systemd unit that add a node's static routes at each boot. Unlike network configuration
- * files, such a unit works with every distribution.
+ * files, such a unit works with every distribution. systemd-networkd can be told to keep the routes of the protocol
+ * `static`. NetworkManager and a link that goes down remove any route, so the unit adds them again and again.
  */
 export function listRouteFiles({ name, routes }: Node) {
   if (routes.length === 0) return [];
   const all = routes.map(
-    ({ to, via, device }) => `ip route replace ${to} via ${via}${device === undefined ? '' : ` dev ${device}`}\n`,
+    ({ to, via, device }) =>
+      `ip route replace ${to} via ${via}${device === undefined ? '' : ` dev ${device}`} proto static\n`,
   );
   const head = '# Written by cfha bootstrap: change the region file, not this one.\n';
   return [
@@ -38,6 +40,11 @@ const routesUnitText = formatUnit({
     Wants: 'network-online.target',
     Before: 'remote-fs-pre.target pacemaker.service',
   },
-  Service: { Type: 'oneshot', RemainAfterExit: 'yes', ExecStart: [routesScriptPath] },
+  Service: {
+    ExecStartPre: [routesScriptPath],
+    ExecStart: ['/bin/sh', '-c', `while sleep 3; do ${routesScriptPath}; done`],
+    Restart: 'on-failure',
+    RestartSec: 3,
+  },
   Install: startAtBoot,
 });

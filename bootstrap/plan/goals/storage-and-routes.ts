@@ -183,13 +183,12 @@ export function buildSelinuxLabelsGoal(context: RegionContext): Goal {
 export function buildRoutesPresentGoals(context: RegionContext): Goal[] {
   const { spec, routeFiles } = context;
   const nodes = spec.nodes.filter(({ routes: wanted }) => wanted.length > 0);
-  if (nodes.length === 0) return [];
   const names = nodes.map(({ name }) => name);
   const listFiles = (name: string) => getOwn(routeFiles, name) ?? [];
   const lacking = (host: HostFacts, name: string): string[] => {
     const wanted = nodes.find((node) => node.name === name)?.routes;
-    if (wanted === undefined) return [];
     const unit = host.units[routesUnit];
+    if (wanted === undefined) return unit?.active === true ? [`${routesUnit} is left over`] : [];
     const has = (to: string, via: string) => (host.routes ?? []).some((route) => route.to === to && route.via === via);
     return [
       ...listFileProblems(listFiles(name), host),
@@ -200,13 +199,17 @@ export function buildRoutesPresentGoals(context: RegionContext): Goal[] {
   return [
     {
       id: 'nodes/routes',
-      title: `the routes of ${names.join(', ')} exist, now and at boot`,
-      ...requireOnEachNode(context, lacking, (host, on) => [
-        ...listFileWrites(listFiles(on), host, on),
-        reloadSystemdCommand(on),
-        { on, summary: 'enable the routes', run: ['systemctl', 'enable', routesUnit] },
-        { on, summary: 'add the routes', run: ['systemctl', 'restart', routesUnit] },
-      ]),
+      title: names.length === 0 ? 'cfha adds no routes' : `the routes of ${names.join(', ')} exist, now and at boot`,
+      ...requireOnEachNode(context, lacking, (host, on) =>
+        names.includes(on)
+          ? [
+              ...listFileWrites(listFiles(on), host, on),
+              reloadSystemdCommand(on),
+              { on, summary: 'enable the routes', run: ['systemctl', 'enable', routesUnit] },
+              { on, summary: 'add the routes', run: ['systemctl', 'restart', routesUnit] },
+            ]
+          : [{ on, summary: 'stop adding the routes', run: ['systemctl', 'disable', '--now', routesUnit] }],
+      ),
     },
   ];
 }

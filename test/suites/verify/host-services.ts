@@ -40,7 +40,7 @@ async function play(stage: Stage): Promise<void> {
     node,
     `printf '%s\\n' '${section}' ${setting} | install -D -m 644 /dev/stdin ${file.replace('FILE', networkFile)}`,
   );
-  await shell(stage, node, `${ofJournal}\nip route add 10.9.0.0/24 via ${switchAddress}`);
+  await shell(stage, node, `${ofJournal}\nip route add 10.9.0.0/24 via ${switchAddress} proto static`);
   await waitUntil('Pacemaker restores the address', async () => (await readNetwork()).includes(vipAddress), 120);
   const before = await readNetwork();
   for (const script of [

@@ -111,7 +111,7 @@ describe('a region with IPv6 addresses alone', () => {
     ];
     const [node] = aSpec({ nodes: [{ ...aFile.nodes[0], routes }, aFile.nodes[1]] }).nodes;
     expect(node && listRouteFiles(node)[0]?.content).toContain(
-      'ip route replace fd01::/64 via fd00:77::1\nip route replace 10.1.0.0/16 via 10.77.0.1\n',
+      'ip route replace fd01::/64 via fd00:77::1 proto static\nip route replace 10.1.0.0/16 via 10.77.0.1 proto static\n',
     );
   });
 });

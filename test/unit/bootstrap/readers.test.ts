@@ -15,7 +15,7 @@ const printed = (stdout: string, code = 0): Result => ({ code, stdout, stderr: '
 
 const survey =
   'name DB1\nuid 0\nmachine x86_64\nfamily debian\nprogram pcs\nserver 15 15.14 /usr/lib/postgresql/15/bin\n' +
-  'system debian 12\nversion pacemaker 2.1.5\nversion corosync \nversion pcs 0.11.5\nglibc 2.36\nmachineid a1\nclock no\nselinux \nvip nodad\n' +
+  'system debian 12\nversion pacemaker 2.1.5\nversion corosync \nversion pcs 0.11.5\nglibc 2.36\nkernel 6.1.0\nmachineid a1\nclock no\nselinux \nvip nodad\n' +
   'postgres 105:111\nlocale C\nlocale C.utf8\nmasked pcsd.service\nagent fence_x ' +
   Buffer.from(
     '<resource-agent><parameter name="ip" required="1"><content type="string"/></parameter></resource-agent>',
@@ -68,6 +68,7 @@ describe('the survey', () => {
       system: 'debian 12',
       versions: { pacemaker: '2.1.5', pcs: '0.11.5' },
       glibc: '2.36',
+      kernel: '6.1.0',
       machineId: 'a1',
       clockSynchronised: false,
       selinux: '',

@@ -95,7 +95,7 @@ describe('the firewall', () => {
     expect(
       hosts.story
         .filter((line) => /rules|systemd\/|firewall/.test(line))
-        .filter((line) => !/access|watcher|fence agents/.test(line)),
+        .filter((line) => !/access|watcher|fence agents|Pacemaker’s unit/.test(line)),
     ).toEqual([]);
   });
 

@@ -118,7 +118,7 @@ describe('a region whose nodes are prepared', () => {
 
   it('is left alone in all of it unless the file asks for it', () => {
     const ids = listGoals(aContext()).map(({ id }) => id);
-    expect(ids.filter((id) => /storage|routes|mounted|logrotate/.test(id))).toEqual([]);
+    expect(ids.filter((id) => /storage|mounted|logrotate/.test(id))).toEqual([]);
   });
 });
 
@@ -185,7 +185,7 @@ describe('what is prepared', () => {
       routes: [route, { to: '10.0.0.0/8', via: '10.18.11.2' }],
     });
     expect(script?.content).toContain(
-      'ip route replace 10.19.8.0/21 via 10.18.11.1 dev eth1\nip route replace 10.0.0.0/8 via 10.18.11.2\n',
+      'ip route replace 10.19.8.0/21 via 10.18.11.1 dev eth1 proto static\nip route replace 10.0.0.0/8 via 10.18.11.2 proto static\n',
     );
     expect(unit?.content).toContain('Before=remote-fs-pre.target');
   });
