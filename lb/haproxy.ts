@@ -11,6 +11,7 @@ export function formatHaproxyConfiguration(region: LoadBalancerRegion): string {
   const { name, appliances, port } = region;
   const ui = appliances.map((address, n) => `  server ui${n + 1} ${bracketIpv6Address(address)}:443 check`);
   return `# Clients of region ${name}, printed by cfha lb haproxy. Every node needs the endpoint: cfha serve --install
+# With SELinux, HAProxy may use these ports only after: setsebool -P haproxy_connect_any on
 defaults
   mode tcp
   option clitcpka

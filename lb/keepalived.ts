@@ -17,7 +17,8 @@ global_defs {
 }
 
 vrrp_script haproxy {
-  script "/usr/bin/systemctl --quiet is-active haproxy"
+  # SELinux lets keepalived send the signal 0, but not run systemctl.
+  script "/usr/bin/pkill -0 -x haproxy"
   interval 1
   timeout 2
   fall 2

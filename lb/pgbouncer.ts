@@ -16,12 +16,12 @@ auth_type = scram-sha-256
 auth_file = /etc/pgbouncer/userlist.txt
 ${[...listAdminLines(region), ...listTlsLines(region), ...listPoolLines(region)].join('\n')}
 ignore_startup_parameters = extra_float_digits
-; After a failover: a dead connection ends after 5 s, and a new one is tried every second. Clients wait meanwhile.
+; After a failover: a dead connection ends within 8 s, and a new one is tried every second. Clients wait meanwhile.
+; tcp_user_timeout stays off: it would also cut a healthy dump whose reader pauses, or a COPY that waits for a lock.
 tcp_keepalive = 1
 tcp_keepidle = 5
 tcp_keepintvl = 1
 tcp_keepcnt = 3
-tcp_user_timeout = 5000
 server_connect_timeout = 2
 server_login_retry = 1
 server_check_delay = 1
@@ -51,7 +51,8 @@ function listTlsLines({ sslmode }: LoadBalancerRegion): readonly string[] {
 }
 
 function listPoolLines({ poolers, connections = 100 }: LoadBalancerRegion): readonly string[] {
-  const clients = `max_client_conn = ${Math.max(connections, 100)}`;
+  const most = Math.max(connections, 100);
+  const clients = `${describeFileLimit(most)}max_client_conn = ${most}`;
   if (poolers?.keepsSessions === false)
     return [
       '; A pause needs transaction pooling, in which LISTEN, SET and advisory locks of a session do not work. Prepared statements need',
@@ -66,4 +67,12 @@ function listPoolLines({ poolers, connections = 100 }: LoadBalancerRegion): read
     `default_pool_size = ${connections}`,
     clients,
   ];
+}
+
+/** Each client needs a socket, and another one to the server. systemd's default allows 1024 open files. */
+function describeFileLimit(clients: number): string {
+  const files = 2 * clients + 100;
+  return files <= 1024
+    ? ''
+    : `; Run systemctl edit pgbouncer, and add the lines [Service] and LimitNOFILE=${files}. Otherwise clients beyond about 500 hang.\n`;
 }

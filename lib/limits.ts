@@ -39,7 +39,7 @@ export const limits = {
     beyond: 'refused as no file of a witness',
   },
   cibFile: { of: 'the file of `cfha verify --cib`', max: 16 * megabyte, unit: 'bytes' },
-  xmlParts: { of: 'a CIB', max: 1_000_000, unit: 'elements and attributes' },
+  xmlParts: { of: 'a CIB', max: 250_000, unit: 'elements and attributes' },
   feedPage: { of: 'the page of `cfha feed status --html`', max: 16 * megabyte, unit: 'bytes' },
   // One week for two regions, at one sample per minute.
   feedSamples: { of: 'the chart on that page', max: 20_160, unit: 'samples', beyond: 'the oldest are dropped' },

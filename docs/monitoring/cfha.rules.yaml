@@ -107,7 +107,7 @@ groups:
           description: "Run cfha status on a node of the region. The remedy: cfha explain ARCHIVE_FAILING"
           runbook: docs/messages.md#ARCHIVE_FAILING
       - alert: CfhaFeedStopped
-        expr: "min_over_time(cfha_feed_connected[20s]) == 0"
+        expr: "(min_over_time(cfha_feed_connected[20s]) or cfha_feed_connected) == 0"
         for: 60s
         labels: { severity: warning }
         annotations:

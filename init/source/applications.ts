@@ -1,5 +1,10 @@
 // Derives the keys that let the applications of an existing server into a new region. Pure.
-import { findRefusedLogins, selectDistinct } from '../../bootstrap/preflight/findings/source/logins.ts';
+import {
+  canAdmitLogin,
+  describeInadmissibleLogins,
+  findRefusedLogins,
+  selectDistinct,
+} from '../../bootstrap/preflight/findings/source/logins.ts';
 import { findValueAt } from '../../lib/config-file/yaml-file.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { isInNetwork } from '../../lib/host/network/address.ts';
@@ -50,9 +55,7 @@ function deriveLists(spec: RegionSpec, survey: SourceSurvey) {
     ({ name, owner }) => name !== main.name && owner !== replication.user,
   );
   const refused = findRefusedLogins(spec, selectDistinct(survey.logins));
-  const logins = refused.filter(
-    ({ role, database }) => isRole(role) && (isDatabase(database) || database === 'postgres'),
-  );
+  const logins = refused.filter(canAdmitLogin);
   const names = new Set([...owned.map(({ owner }) => owner), ...logins.map(({ role }) => role)]);
   const mayNotLogIn = (role: string) => owned.some(({ owner, mayLogIn }) => owner === role && !mayLogIn);
   const lists = {
@@ -62,21 +65,7 @@ function deriveLists(spec: RegionSpec, survey: SourceSurvey) {
       .map((name) => ({ name, ...(mayNotLogIn(name) && { login: false }) })),
     access: listRules(spec, logins),
   };
-  const left = refused.filter((login) => !logins.includes(login)).map(({ role, database }) => `${role} to ${database}`);
-  return {
-    lists,
-    notes: [
-      ...listOwnerNotes(spec, survey),
-      ...(left.length === 0
-        ? []
-        : [
-            cleanLine(
-              `Give these logins other names, as a region file cannot admit them: ${[...new Set(left)].join(', ')}`,
-              1000,
-            ),
-          ]),
-    ],
-  };
+  return { lists, notes: [...listOwnerNotes(spec, survey), ...describeInadmissibleLogins(refused)] };
 }
 
 function listOwnerNotes({ postgres: { database } }: RegionSpec, { databases }: SourceSurvey): readonly string[] {

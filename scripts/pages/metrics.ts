@@ -169,8 +169,11 @@ const prometheusSource = { type: 'prometheus', uid: '${source}' };
  */
 const unknownInRed = {
   noValue: 'unknown',
-  mappings: [{ type: 'special', options: { match: 'null', result: { text: 'unknown', color: 'red' } } }],
+  mappings: [{ type: 'special', options: { match: 'null+nan', result: { text: 'unknown', color: 'red' } } }],
 };
+
+/** A region without a present value has no series, and so would have no tile. It gets NaN for a day. */
+const silentRegions = 'max by (region) (last_over_time(cfha_info{region=~"$region"}[1d])) * NaN';
 
 function formatLegend(name: MetricName, withName: boolean): string {
   const { label }: MetricDeclaration = metrics[name];
@@ -187,11 +190,12 @@ export function formatDashboard(): string {
     title,
     datasource: prometheusSource,
     gridPos: { x: n * 6, y: 0, w: 6, h: 4 },
+    options: { textMode: 'value_and_name' },
     targets: [
       {
         refId: 'A',
         datasource: prometheusSource,
-        expr: `${of} by (region) (${name}{region=~"$region"})`,
+        expr: `${of} by (region) (${name}{region=~"$region"}) or ${silentRegions}`,
         instant: true,
         legendFormat: '{{region}}',
       },

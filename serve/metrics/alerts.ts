@@ -138,10 +138,10 @@ const metricAlerts: Readonly<Record<string, AlertDeclaration>> = {
   CfhaFeedStopped: {
     code: 'FEED_STOPPED',
     // A subscriber that rejects a change reconnects repeatedly and stays connected only briefly. The alert uses the
-    // minimum over 20 s, so that these brief connections do not reset it.
+    // minimum over 20 s, so that these brief connections do not reset it. With rarer scrapes, the last one counts.
     severity: 'warning',
     seconds: 60,
-    when: 'min_over_time(cfha_feed_connected[20s]) == 0',
+    when: '(min_over_time(cfha_feed_connected[20s]) or cfha_feed_connected) == 0',
     says: 'no subscriber reads a logical slot of the primary',
     drill: 'cfha feed pause',
   },

@@ -48,7 +48,7 @@ export const pauseDatabase = ({ query }: Session, name: string) => query(`PAUSE 
 export async function testPause(poolers: Poolers): Promise<Record<'problems' | 'held', readonly string[]>> {
   const held: string[] = [];
   const problems = await callEachPoolerDatabase(poolers, async (session, name, host) => {
-    await expectAdministrator(session, poolers.user);
+    await expectPausable(session, poolers.user);
     await expectNotPaused(session, name);
     const count = await countHeldSessions(session, name);
     if (count > 0) held.push(`${count} to ${name} at ${host}`);
@@ -56,11 +56,18 @@ export async function testPause(poolers: Poolers): Promise<Record<'problems' | '
   return { problems, held: held.toSorted() };
 }
 
-/** A user in stats_users may log in and read, but not pause. */
-async function expectAdministrator({ query }: Session, user: string): Promise<void> {
-  const listed = (await query('SHOW CONFIG')).find((row) => row['key'] === 'admin_users')?.['value'];
-  if (typeof listed === 'string' && !listed.split(/[\s,]+/).includes(user))
+async function expectPausable({ query }: Session, user: string): Promise<void> {
+  const settings = new Map((await query('SHOW CONFIG')).map((row) => [row['key'], String(row['value'])]));
+  // A user in stats_users may log in and read, but not pause.
+  if (
+    settings
+      .get('admin_users')
+      ?.split(/[\s,]+/)
+      .includes(user) === false
+  )
     throw new Error(`admin_users lacks ${user}`);
+  if (settings.get('so_reuseport') === '1')
+    throw new Error('with so_reuseport, a pause and its end may reach different processes; give each its own address');
 }
 
 async function countHeldSessions({ query }: Session, name: string): Promise<number> {

@@ -58,7 +58,7 @@ export type SummarizerStep =
 
 /**
  * After each start and each error, the summarizer reads all timelines in pg_wal again (GetOldestUnsummarizedLSN in
- * walsummarizer.c). The last segment of a timeline is often missing, or named `.partial`. Only since 17.11 and 18.5
+ * walsummarizer.c). The last segment of a timeline is often missing, or named `.partial`. Only since 17.11 and 18.6
  * does the summarizer then read the next timeline's copy (summarizer_wal_segment_open).
  */
 const followsTimelines = (version: number): boolean => version >= (version < 180_000 ? 170_011 : 180_005);

@@ -13,8 +13,7 @@ import { addressOf, adminAddress, vipAddress } from '../../harness/testbed/layou
 import { expect, untilFits } from '../../harness/waiting.ts';
 
 const sharedAddress = '10.77.0.50';
-const libpqSettings =
-  'connect_timeout=2 keepalives_idle=5 keepalives_interval=1 keepalives_count=3 tcp_user_timeout=5000';
+const libpqSettings = 'connect_timeout=2 keepalives_idle=5 keepalives_interval=1 keepalives_count=3';
 
 const printConfiguration = (region: Monitored, program: string, ...options: readonly string[]): Promise<string> =>
   region.must('admin', [region.cfha, 'lb', program, region.region.path, ...options]);

@@ -8,6 +8,8 @@ import { findAddressOverlap, findNameListOverlap, type Overlap } from '../../../
 import type { SourceLogin } from '../../../look/source/placement-facts.ts';
 import type { Message } from '../../../../region/messages.ts';
 import type { RegionSpec } from '../../../../region/file/schema.ts';
+import { cleanLine } from '../../../../lib/host/foreign-text.ts';
+import { databaseName, roleName } from '../../../../region/file/schema/names.ts';
 
 const mostLogins = 20;
 
@@ -70,9 +72,24 @@ function describeLogin({ role, database, address }: SourceLogin): string {
 }
 
 function formatRemedy({ postgres }: RegionSpec, logins: readonly SourceLogin[]): string {
-  const allowed = logins.filter(({ role }) => role !== 'postgres');
-  if (allowed.length === 0)
+  const others = logins.filter(({ role }) => role !== 'postgres');
+  if (others.length === 0)
     return 'The role postgres logs in only on the nodes, so give these clients a role of their own';
+  const allowed = others.filter(canAdmitLogin);
+  const renaming = describeInadmissibleLogins(others);
+  return [...(allowed.length === 0 ? [] : [formatKeysToAdd(postgres, allowed)]), ...renaming].join('. ');
+}
+
+export const canAdmitLogin = ({ role, database }: SourceLogin): boolean =>
+  roleName.safeParse(role).success && (databaseName.safeParse(database).success || database === 'postgres');
+
+export function describeInadmissibleLogins(logins: readonly SourceLogin[]): readonly string[] {
+  const left = logins.filter((login) => !canAdmitLogin(login)).map(({ role, database }) => `${role} to ${database}`);
+  const says = `Give these logins other names, as a region file cannot admit them: ${[...new Set(left)].join(', ')}`;
+  return left.length === 0 ? [] : [cleanLine(says, 1000)];
+}
+
+function formatKeysToAdd(postgres: RegionSpec['postgres'], allowed: readonly SourceLogin[]): string {
   const known = [postgres.database.owner, ...postgres.roles.map(({ name }) => name)];
   const roles = [...new Set(allowed.map(({ role }) => role))].filter((role) => !known.includes(role));
   const rules = allowed.flatMap(({ role, database, address }) =>

@@ -16,11 +16,17 @@ export type Shape = 'machines' | 'board' | 'outlets';
 // agents' metadata.
 const boards = /^fence_(alom|amt(_ws)?|drac|idrac|ilo\d?(_ssh)?|ilo_mp|imm|ipmilan(plus)?|redfish|rsa|rsb)$/;
 const outlets =
-  /^fence_((apc|eaton|tripplite|cyberpower)(_snmp|_ssh)?|cdu|emerson|eps(r2)?|ipdu|lindypdu|netio|raritan(_px3)?|wti)$/;
+  /^fence_((apc|eaton|tripplite|cyberpower)(_snmp|_ssh)?|cdu|emerson|eps(r2)?|ipdu|lindypdu|netio|raritan(_px3)?|shelly_gen2|wti)$/;
 const networkSwitches = /^fence_(brocade|cisco_mds|ifmib|sanbox2)$/;
 
-export function findShape(device: Pick<Device, 'agent'>): Shape {
-  if (boards.test(getAgentName(device))) return 'board';
+type NamedDevice = Pick<Device, 'agent'> & Partial<Pick<Device, 'attributes'>>;
+
+/** fence_drac5 reads the plug only at the controller of a blade chassis. */
+const isSingleDrac = (device: NamedDevice): boolean =>
+  getAgentName(device) === 'fence_drac5' && device.attributes?.['drac_version']?.endsWith('MC') !== true;
+
+export function findShape(device: NamedDevice): Shape {
+  if (boards.test(getAgentName(device)) || isSingleDrac(device)) return 'board';
   return outlets.test(getAgentName(device)) ? 'outlets' : 'machines';
 }
 

@@ -146,7 +146,12 @@ done`;
   assert(agents.some(([agent]) => agent === 'fence_ipmilan'));
   // These two take a name, although their metadata says otherwise.
   for (const [agent = '', plug] of agents.filter(([name]) => name !== 'fence_powerman' && name !== 'fence_vmware'))
-    if (plug !== undefined) assert.equal(findShape({ agent }) === 'board', plug === 'plug=[ip', agent);
+    if (plug !== undefined)
+      assert.equal(
+        findShape({ agent, attributes: { drac_version: 'DRAC CMC' } }) === 'board',
+        plug === 'plug=[ip',
+        agent,
+      );
 }
 
 export const fenceAgentCases = [
