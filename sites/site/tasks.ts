@@ -1,7 +1,7 @@
 // The tasks that the watch runs in the background, each with its declared action (meta/automatic/).
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { formatErrorMessage } from '../../lib/host/system-error.ts';
-import { createCounterKeeper, type OwnPrimary } from '../../lib/postgres/counters/keeper.ts';
+import { createBlame, createCounterKeeper, type OwnPrimary } from '../../lib/postgres/counters/keeper.ts';
 import type { ActionOf } from '../../meta/automatic/actions.ts';
 import { isTurnedOffAt, type Site } from '../config/site.ts';
 import { skipRepeatedLines } from '../log.ts';
@@ -25,9 +25,11 @@ export function createSiteTasks(site: Site): readonly SiteTask[] {
 
 function createCountersTask(site: Site): SiteTask {
   const action = 'restore_counters';
-  const keep = createCounterKeeper();
+  const [keep, blame] = [createCounterKeeper(), createBlame()];
   const advance = (facts: Facts | undefined): void => {
-    if (facts !== undefined && !isTurnedOffAt(site, action)) keep(findOwnPrimary(site, facts));
+    if (facts === undefined || isTurnedOffAt(site, action)) return;
+    const primary = findOwnPrimary(site, facts);
+    keep(primary && { ...primary, blame });
   };
   return { action, advance, stop: () => keep(undefined) };
 }

@@ -54,7 +54,7 @@ export function formatNoteSql(work: Work, note: Note): string {
   return formatCommentSql(work, quoteLiteral(`cfha ${work} ${JSON.stringify(note).replaceAll(/[^ -~]/g, escape)}`));
 }
 
-export const isSameTable = (a: NotedTable, b: NotedTable | undefined): boolean =>
+export const isSameTable = (a: TableKey, b: TableKey | undefined): boolean =>
   a.databaseOid === b?.databaseOid && a.oid === b.oid;
 
 export function describeSkippedTable({ name, database, command, error }: SkippedTable): string {
@@ -76,11 +76,17 @@ export const isHalted = (skipped: readonly SkippedTable[]): boolean =>
  */
 const maxInterruptions = 3;
 
+export const tableKeySchema = tableSchema.pick({ databaseOid: true, oid: true });
+export type TableKey = z.infer<typeof tableKeySchema>;
+
 /**
  * Judges the statement that an earlier pass has left unfinished. `hasCrashed`: that pass's session had no orderly end.
+ * `culprits`: the tables whose own process was seen to crash; undefined if the work cannot see that. Any other table may
+ * have met a crash by chance, and so gets a second attempt.
  */
-export function settleNote(note: Note, hasCrashed: boolean): Note {
+export function settleNote(note: Note, hasCrashed: boolean, culprits?: readonly TableKey[]): Note {
   if (note.started === undefined) return note;
   const { interruptions, ...table } = note.started;
-  return hasCrashed || interruptions + 1 >= maxInterruptions ? { skipped: [...note.skipped, table] } : note;
+  const isGuilty = hasCrashed && (interruptions > 0 || (culprits?.some((one) => isSameTable(table, one)) ?? true));
+  return isGuilty || interruptions + 1 >= maxInterruptions ? { skipped: [...note.skipped, table] } : note;
 }

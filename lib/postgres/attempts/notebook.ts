@@ -15,6 +15,7 @@ import {
   type Note,
   type NotedTable,
   type SkippedTable,
+  type TableKey,
   type Work,
 } from './note.ts';
 
@@ -49,7 +50,12 @@ export const notebookSettings = { synchronous_commit: 'local', session_replicati
  * `session` must have `notebookSettings`, and last for the whole pass. Throws `OperationalError` if the note's place is
  * taken.
  */
-export async function openNotebook(work: Work, session: Session, signal: AbortSignal): Promise<Notebook> {
+export async function openNotebook(
+  work: Work,
+  session: Session,
+  signal: AbortSignal,
+  culprits?: readonly TableKey[],
+): Promise<Notebook> {
   const { comment, witnesses } = rowSchema.parse((await session.query(formatReadingSql(work)))[0]);
   const found = parseNote(work, comment);
   if (found === undefined)
@@ -61,7 +67,7 @@ export async function openNotebook(work: Work, session: Session, signal: AbortSi
     if (formatNoteSql(work, next) !== formatNoteSql(work, note)) await session.query(formatNoteSql(work, next));
     note = next;
   };
-  await write(settleNote(note, witnesses !== null));
+  await write(settleNote(note, witnesses !== null, culprits));
   if (witnesses !== null) await session.query(`drop function ${witnesses}`);
   let interrupted = note.started;
   let witness: Promise<unknown> | undefined;

@@ -71,6 +71,8 @@ export type ConnectionTarget = {
   readonly onAnswer?: () => void;
   /** Called for each notification on a channel of LISTEN. */
   readonly onNotification?: () => void;
+  /** Called with the SQLSTATE of each notice or warning. */
+  readonly onNotice?: (state: string) => void;
   /** Closes the connection, also during the login. */
   readonly signal?: AbortSignal;
   /** Set for a session that takes replication commands instead of SQL. The data of such a command are discarded. */
@@ -215,7 +217,10 @@ async function connectClient(
     ssl: selectTls(target),
     ...(target.replication && { replication: 'true' }),
   });
-  client.on('notice', ({ message = '' }) => target.replication?.onWarning(message));
+  client.on('notice', ({ message = '', code = '' }) => {
+    target.replication?.onWarning(message);
+    target.onNotice?.(code);
+  });
   client.on('notification', () => target.onNotification?.());
   logInWithStoredName(client.connection, target.storedName);
   closeOnAbort(target, socket);

@@ -4,14 +4,27 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { findProcess, isAlive, type Process } from '../../host/processes/processes.ts';
 import { describeSessionFailure } from '../client/failure.ts';
 import type { ConnectionTarget } from '../client/session.ts';
-import { describeSkippedTable, isHalted, isSameTable, type SkippedTable } from '../attempts/note.ts';
-import { restoreCounters, type Restoration } from './restoration.ts';
+import { describeSkippedTable, isHalted, isSameTable, type SkippedTable, type TableKey } from '../attempts/note.ts';
+import { restoreCounters, type Blame, type Restoration } from './restoration.ts';
 
 export type OwnPrimary = {
   /** Returns the superuser's login; undefined while the server accepts no sessions. */
   readonly findTarget: () => Promise<ConnectionTarget | undefined>;
   readonly log: (line: string) => void;
+  readonly blame?: Blame;
 };
+
+/** Remembers the last culprit in this process. `readOthers` returns those that other nodes remember. */
+export function createBlame(
+  readOthers: () => Promise<readonly TableKey[]> = () => Promise.resolve([]),
+): Blame & { readonly readOwn: () => TableKey | undefined } {
+  let own: TableKey | undefined;
+  return {
+    add: (table) => void (own = table),
+    list: async () => [...(own === undefined ? [] : [own]), ...(await readOthers())],
+    readOwn: () => own,
+  };
+}
 
 /**
  * `delayMs` leaves the disks to the returning clients and to a rewind. `retryMs` doubles with each pass, up to
@@ -48,7 +61,7 @@ const hasRestarted = ({ checkpointer }: Tenure): boolean => checkpointer !== und
 
 async function restoreUntilDone(
   tenure: Tenure,
-  { findTarget, log }: OwnPrimary,
+  { findTarget, log, blame }: OwnPrimary,
   { delayMs, retryMs }: typeof usualTimes,
 ): Promise<void> {
   const { signal } = tenure.stop;
@@ -57,7 +70,7 @@ async function restoreUntilDone(
   const pass = async (work: Work): Promise<Work | undefined> => {
     const target = await findTarget();
     if (target === undefined) return work;
-    const result = await restoreCounters(target, signal, { onlyReview: work === 'review' });
+    const result = await restoreCounters(target, signal, { onlyReview: work === 'review', blame });
     const before = skipped;
     skipped = result.skipped;
     for (const table of skipped.filter((one) => !before.some((known) => isSameTable(one, known))))

@@ -5,7 +5,7 @@ import { cleanLine } from '../../host/foreign-text.ts';
 import { describeSessionFailure, readSqlState } from '../client/failure.ts';
 import { disableNewerTimeouts } from '../client/session-settings.ts';
 import { openSession, type ConnectionTarget, type Session } from '../client/session.ts';
-import { isHalted, isSameTable, type NotedTable, type SkippedTable } from '../attempts/note.ts';
+import { isHalted, isSameTable, type NotedTable, type SkippedTable, type TableKey } from '../attempts/note.ts';
 import { notebookSettings, openNotebook, type Notebook } from '../attempts/notebook.ts';
 import {
   countings,
@@ -32,7 +32,16 @@ export type Restoration = {
 };
 
 /** `limitMs`: the time limit of one table's statement. `onlyReview`: no table is counted. */
-type PassOptions = { readonly limitMs?: number; readonly onlyReview?: boolean };
+type PassOptions = { readonly limitMs?: number; readonly onlyReview?: boolean; readonly blame?: Blame | undefined };
+
+/** Carries the table whose process has crashed the server to the next pass, which may run on another node. */
+export type Blame = {
+  readonly list: () => Promise<readonly TableKey[]>;
+  readonly add: (table: TableKey) => void;
+};
+
+/** After a crash, the server warns each session but that of the crashed process. */
+const crashShutdown = '57P02';
 
 type Pass = z.infer<typeof tenureSchema> & {
   readonly guard: Session;
@@ -41,6 +50,8 @@ type Pass = z.infer<typeof tenureSchema> & {
   /** The login for the work, in any database. */
   readonly target: ConnectionTarget;
   readonly result: Restoration;
+  readonly blame: Blame | undefined;
+  readonly warned: Set<'guard' | 'work'>;
   isStandbyBehind: boolean;
 };
 /**
@@ -62,7 +73,7 @@ const tablesSchema = z.array(z.object({ oid: z.number(), name: z.string(), isAut
 const endLeftoversSql = `select pg_terminate_backend(pid) from pg_stat_activity
  where application_name = $1 and usename = current_user and pid <> pg_backend_pid()`;
 
-const quiet = { log_statement: 'none', log_min_duration_statement: '-1' };
+const quiet = { log_statement: 'none', log_min_duration_statement: '-1', client_min_messages: 'warning' };
 
 /**
  * Tries each due table once. `superuser`: a login at the primary. Throws if the server fails, or if the signal is
@@ -71,11 +82,16 @@ const quiet = { log_statement: 'none', log_min_duration_statement: '-1' };
 export async function restoreCounters(
   superuser: ConnectionTarget,
   signal: AbortSignal,
-  { limitMs = 1_800_000, onlyReview = false }: PassOptions = {},
+  { limitMs = 1_800_000, onlyReview = false, blame }: PassOptions = {},
 ): Promise<Restoration> {
   const login = { ...superuser, application: counterApplication, connectMs: 10_000, timeoutMs: 30_000 };
+  const warned: Pass['warned'] = new Set();
+  const noteWarning = (who: 'guard' | 'work') => (state: string) => {
+    if (state === crashShutdown) warned.add(who);
+  };
   const guard = await openSession({
     ...login,
+    onNotice: noteWarning('guard'),
     database: 'postgres',
     otherDatabase: superuser.otherDatabase ?? superuser.database,
     settings: { ...quiet, ...notebookSettings },
@@ -84,13 +100,15 @@ export async function restoreCounters(
     await guard.query(endLeftoversSql, [counterApplication]);
     const tenure = tenureSchema.parse((await guard.query(tenureSql))[0]);
     const { major, checkpointer, isFull } = tenure;
-    const notebook = await openNotebook('counters', guard, signal);
+    const notebook = await openNotebook('counters', guard, signal, await blame?.list());
     const result: Restoration = { checkpointer, restored: 0, isUnfinished: isFull, failures: [], skipped: [] };
     const settings = { ...quiet, ...gentleSettings, ...disableNewerTimeouts(major) };
-    const target = { ...login, otherDatabase: undefined, settings, timeoutMs: limitMs };
-    const pass = { ...tenure, guard, signal, notebook, target, result, isStandbyBehind: false };
-    if (!isFull) await reviewSkippedTables(pass);
-    if (!isFull && !onlyReview) await visitDatabases(pass);
+    const target = { ...login, otherDatabase: undefined, settings, timeoutMs: limitMs, onNotice: noteWarning('work') };
+    const pass = { ...tenure, guard, signal, notebook, target, result, blame, warned, isStandbyBehind: false };
+    if (!isFull) {
+      await reviewSkippedTables(pass);
+      if (!onlyReview) await visitDatabases(pass);
+    }
     return { ...result, skipped: notebook.listSkipped() };
   } finally {
     guard.end();
@@ -183,10 +201,15 @@ async function countTable(
 const hasYielded = (error: unknown): boolean => ['55P03', '57P01'].includes(readSqlState(error) ?? '');
 
 /** Throws if the server has ended. The note then keeps the table under way, and the next pass judges it. */
-async function noteFailure(error: unknown, { isCounting, database }: Visit, pass: Pass): Promise<void> {
+async function noteFailure(
+  error: unknown,
+  { isCounting, database, databaseOid, after: oid }: Visit,
+  pass: Pass,
+): Promise<void> {
   if (!isCounting) return noteDatabaseFailure(error, database, pass);
   // A crashed backend closes its connection before the postmaster ends the other sessions.
   if (readSqlState(error) === undefined) await sleep(1000);
+  if (pass.warned.has('guard') && !pass.warned.has('work')) pass.blame?.add({ databaseOid, oid });
   const isHarmless = hasYielded(error);
   await pass.notebook.end(isHarmless ? undefined : describeSessionFailure(error).message.slice(0, 200));
   pass.result.isUnfinished ||= isHarmless;

@@ -1,7 +1,7 @@
 // Autovacuum's counters after a promotion or a crash.
 import { deepEqual, equal, rejects } from 'node:assert/strict';
 import { openSession } from '../../../lib/postgres/client/session.ts';
-import { createCounterKeeper } from '../../../lib/postgres/counters/keeper.ts';
+import { createBlame, createCounterKeeper } from '../../../lib/postgres/counters/keeper.ts';
 import { formatClearingSql, formatNoteQuery, type SkippedTable } from '../../../lib/postgres/attempts/note.ts';
 import { restoreCounters } from '../../../lib/postgres/counters/restoration.ts';
 import { askForValue } from '../../../lib/postgres/transactions/open.ts';
@@ -173,6 +173,30 @@ async function rememberCrashes(world: World): Promise<void> {
   equal(await readValue(second, `select (${formatNoteQuery('counters')} is null)::text`), 'true');
 }
 
+/** Only the process that crashes gets no warning from the postmaster. */
+async function blameOnlyOwnCrash(world: World): Promise<void> {
+  const server = await startApplication(world, formatLingeringSql(['slow']));
+  const blame = createBlame();
+  const pass = () => restoreCounters(loginAt(server), new AbortController().signal, { blame });
+  const crash = async (victim: string): Promise<void> => {
+    const kill = async () => {
+      await untilLingering(server);
+      process.kill(Number(await readValue(server, `select pid from pg_stat_activity where ${victim}`)), 'SIGKILL');
+    };
+    await Promise.all([rejects(pass()), kill()]);
+    await waitUntil('the restart', () => readValue(server, 'select 1').then(Boolean, () => false), 60);
+  };
+  await crash("backend_type = 'background writer'");
+  await asOwner(server, repairSql);
+  deepEqual([(await pass()).skipped, blame.readOwn()], [[], undefined]);
+  await asOwner(server, `drop table slow, plain; drop function linger; ${formatLingeringSql(['guilty'])}`);
+  await readValue(server, 'select pg_stat_reset()::text');
+  await stop(server, 'immediate');
+  await start(server);
+  await crash("wait_event = 'PgSleep'");
+  deepEqual(listNames((await pass()).skipped), ['public.guilty: crash']);
+}
+
 async function forgiveShutdown(world: World): Promise<void> {
   const first = await startApplication(world, formatLingeringSql(['slow']));
   const second = await startStandby(world, first);
@@ -230,6 +254,7 @@ export const counterCases: readonly Case<World>[] = [
     name: 'counters: no server repeats a statement that has crashed one, and two crashes end the work',
     play: rememberCrashes,
   },
+  { level: 'release', name: 'counters: the crash of another process blames no table', play: blameOnlyOwnCrash },
   { level: 'release', name: 'counters: a switchover during a statement skips no table', play: forgiveShutdown },
   { level: 'release', name: 'counters: a statement that exceeds its limit is not repeated', play: rememberTimeout },
   {
