@@ -85,8 +85,8 @@ export const reasons = {
     `rewind or clone this node: ${r.only}; the primary is on ${r.primary}`,
   REWINDING: (r: { only: string; folder: string; primary: string }) =>
     `${r.only}: preserved in kept/${r.folder}, then rewound to the primary on ${r.primary}`,
-  WAL_PRESERVED: (r: { commits: string; file: string; wasAlone?: boolean }) =>
-    `commits in the WAL that only this node had${r.wasAlone === true ? ', and that waited for no standby' : ''}: ${r.commits}, listed in ${r.file}`,
+  WAL_PRESERVED: (r: { commits: string; file: string; wasAlone?: boolean; cancelled?: number }) =>
+    `commits in the WAL that only this node had${r.wasAlone === true ? ', and that waited for no standby' : ''}${(r.cancelled ?? 0) > 0 ? `, up to ${String(r.cancelled)} of them cancelled by their clients` : ''}: ${r.commits}, listed in ${r.file}`,
   REWIND_UNFINISHED: (r: { folder: string }) =>
     `clone this node, or set rejoin=rewind: a rewind (kept/${r.folder}) was started and did not finish`,
   REJOIN_FAILED: (r: { step: string; message: string }) => `${r.step} failed: ${r.message}. The next start tries again`,
@@ -179,7 +179,8 @@ export const reasons = {
     `the recovery advances, so the next monitor continues the ${r.purpose}. To see its progress: cfha status`,
   RECOVERY_STALLED: (r: { cause: string; phase: string }) =>
     `no progress: ${r.cause === '' ? 'cfha has found no cause in the log' : r.cause}. The server was ${r.phase}`,
-  RECOVERY_TOO_LONG: () => 'the crash recovery of the primary outlasts the monitor, and a standby can take over',
+  RECOVERY_TOO_LONG: () =>
+    'the crash recovery of the primary takes more than a few seconds, and a standby can take over',
   RECOVERY_REPEATS: (r: { cause: string }) =>
     `recovery keeps crashing: ${r.cause === '' ? 'the log has no error' : r.cause}`,
   TABLESPACE_MISSING: (r: { directory: string; user: string }) =>

@@ -130,7 +130,7 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
   SESSIONS_ENDED:
     'Nothing: these sessions ran queries on a standby during its promotion, and blocked WAL replay (`max_standby_streaming_delay`).',
   SUMMARIZER_PAUSED:
-    'Nothing: a monitor resumes the summarizer when that is safe. With PostgreSQL 17.11, 18.5 or later, a pause for a role change lasts only seconds.',
+    'Nothing: a monitor resumes the summarizer when that is safe. With PostgreSQL 17.11, 18.6 or later, a pause for a role change lasts only seconds.',
   MONITOR_SQL_FAILED: 'Run the query of monitor_sql by hand: the server accepts connections, but the query fails.',
   MONITOR_BLIND: '`grant pg_monitor to USER`, on the primary.',
   CLUSTER_UNREADABLE: pacemakerFailureRemedy,
@@ -158,7 +158,7 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
   REJOINING: runningRejoinRemedy,
   CLONING: runningRejoinRemedy,
   WAL_PRESERVED:
-    'The primary lacks these commits. In mode sync their clients got no acknowledgement, unless synchronous_commit was off or local.',
+    'The primary lacks these commits. In mode sync their clients got no acknowledgement, unless they cancelled their wait, or synchronous_commit was off or local.',
   REJOIN_NOTE:
     'Look at the files that the message names. [Rewind and clone](concepts/rejoin.md) explains each of them.',
   CLONE_REFUSED:

@@ -38,7 +38,11 @@ type Circumstances = Readonly<Record<'during' | 'later' | 'untilReturn', readonl
 type Holding = 'all' | 'synchronous' | 'unknown';
 
 /** What the former primary has found at its return. `hasCommits`: undefined until that WAL has been saved and read. */
-type Comparison = Loss & { readonly hasCommits?: boolean; readonly wasAlone?: boolean };
+type Comparison = Loss & {
+  readonly hasCommits?: boolean;
+  readonly wasAlone?: boolean;
+  readonly cancelled?: string | undefined;
+};
 
 /**
  * Returns how much WAL the promotion lost. The best evidence comes from the former primary's rejoin, which compares its
@@ -84,11 +88,16 @@ function describeExpectedLoss(holding: Holding | undefined, from: string, isProt
 
 /** No watcher sees what a session sets for itself, so a commit in the saved WAL may always have been acknowledged. */
 function describeComparedLoss(
-  { bytes, says, hasCommits }: Comparison,
+  { bytes, says, hasCommits, cancelled }: Comparison,
   holding: Holding | undefined,
   isProtected: boolean,
 ): Loss {
   if (bytes === 0 || holding === undefined || holding === 'unknown') return { bytes, says };
+  if (cancelled !== undefined)
+    return {
+      bytes,
+      says: `${says}; up to ${cancelled} reported as a success to clients that had cancelled their wait`,
+    };
   return {
     bytes,
     says:
@@ -105,7 +114,8 @@ function findComparison(messages: readonly Message[], from: string): Comparison 
   if (!found) return compared;
   const { bytes, says } = compared ?? { bytes: undefined, says: `WAL that only ${from} had` };
   const wasAlone = preserved.text.includes('waited for no standby');
-  return { bytes, says: `${says}, ${describeCommits(found)}`, hasCommits: found[1] !== '0', wasAlone };
+  const cancelled = /up to (\d+) of them cancelled/.exec(preserved.text)?.[1];
+  return { bytes, says: `${says}, ${describeCommits(found)}`, hasCommits: found[1] !== '0', wasAlone, cancelled };
 }
 
 const describeCommits = ([, count = '', file = '']: readonly string[]): string =>

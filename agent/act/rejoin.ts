@@ -43,6 +43,7 @@ import {
 import { makeTmpdir } from '../records/tmpdir.ts';
 import { describeStep } from '../steps.ts';
 import { formatErrorMessage } from '../../lib/host/system-error.ts';
+import { countCancelledCommits } from '../../lib/postgres/server/cancelled-commits.ts';
 
 type RejoinStep = NamedStep<
   | 'recover server'
@@ -184,15 +185,21 @@ async function preserveDivergedWal(
   const file = `${folder}/record.json`;
   const gap = incomplete === undefined ? '' : `${file} does not list all lost transactions (${incomplete})`;
   const commits = `${transactions.length}${gap === '' ? '' : ' or more'}`;
-  const unrecorded = recordLoss(folder, commitList, context);
-  const info = { code: 'WAL_PRESERVED', commits, file, wasAlone: !haveCommitsWaited(context.call) } as const;
+  const { unrecorded, ...waits } = recordLoss(folder, commitList, context);
+  const info = { code: 'WAL_PRESERVED', commits, file, ...waits } as const;
   return { ...joinNotes([unarchived, gap, unrecorded]), info };
 }
 
-function recordLoss(folder: string, list: CommitList, { call, user }: ActionContext): string {
-  const isSynchronous = haveCommitsWaited(call);
+function recordLoss(folder: string, list: CommitList, { call, user }: ActionContext) {
+  const { logfile, pgdata: data } = call.parameters;
+  const wasAlone = !haveCommitsWaited(call);
+  const cancelled = Math.min(
+    list.transactions.length,
+    asServiceUser(user, () => countCancelledCommits({ logfile, data })),
+  );
+  const kept = summarizeKeptWal({ node: call.node, folder, isSynchronous: !wasAlone && cancelled === 0, list });
   const record = join(dirname(call.stateFolder), basename(recordFolder));
-  return recordKeptWal(summarizeKeptWal({ node: call.node, folder, isSynchronous, list }), user, record);
+  return { wasAlone, cancelled, unrecorded: recordKeptWal(kept, user, record) };
 }
 
 async function listCommittedTransactions(

@@ -42,7 +42,8 @@ export type UnopenableDatabase = z.infer<typeof unopenableSchema>;
 export const laxSettingSchema = z.object({
   name: z.string(),
   value: z.string(),
-  of: z.enum(['server', 'sessions']),
+  of: z.enum(['server', 'sessions', 'subscription']),
+  subscription: z.string().nullish(),
   role: z.string().nullable(),
   database: z.string().nullable(),
 });

@@ -7,12 +7,22 @@ import type { Servers } from './members.ts';
 
 type Facts = Servers & { readonly isSynchronous: boolean };
 
-export function describeLaxSetting({ name, value, of, role, database }: LaxSetting): string {
-  const who = of === 'server' ? 'the server' : role === null ? 'all roles' : `the role ${role}`;
-  return `${name} is ${value} for ${who}${database === null ? '' : ` in ${database}`}`;
+export function describeLaxSetting(setting: LaxSetting): string {
+  const { name, value, database } = setting;
+  return `${name} is ${value} for ${nameSubject(setting)}${database === null ? '' : ` in ${database}`}`;
 }
 
-function formatRepair({ name, of, role, database }: LaxSetting): string {
+function nameSubject({ of, role, subscription }: LaxSetting): string {
+  if (of === 'server') return 'the server';
+  if (of === 'subscription') return `the subscription ${subscription ?? ''}`;
+  return role === null ? 'all roles' : `the role ${role}`;
+}
+
+export const formatProtectionSql = (subscription: string): string =>
+  `alter subscription ${quoteIdentifier(subscription)} set (synchronous_commit = on)`;
+
+function formatRepair({ name, of, role, database, subscription }: LaxSetting): string {
+  if (of === 'subscription') return `in the database ${database ?? ''}: ${formatProtectionSql(subscription ?? '')}`;
   if (of === 'server') return `alter system set ${name} = on; select pg_reload_conf()`;
   const place = database === null ? '' : ` in database ${quoteIdentifier(database)}`;
   return `alter role ${role === null ? 'all' : quoteIdentifier(role)}${place} reset ${name}`;
