@@ -43,6 +43,9 @@ function listInventoryCommands({ postgres }: CibFacts): readonly (readonly [labe
   ];
 }
 
+/** After a switchover, this table of the agent stays until the standby's next monitor. */
+const closureTablePattern = /^table inet cfha_standby_\d+ \{$[^]*?^\}$/gm;
+
 function describeCib(cib: CibFacts): readonly string[] {
   const { view, postgres, properties, defaults, constraints, cloneMeta, primitives } = cib;
   const withoutPasswords = (key: string, value: unknown) =>
@@ -76,7 +79,8 @@ export async function readRegionInventory(hosts: Hosts, cib: CibFacts): Promise<
       const result = await hosts.run(name, { argv, timeoutMs: 30_000 });
       // A node that is off would make each further command wait. Its lines then count as gone.
       if (result.code === sshFailureCode) break;
-      lines.push(...(result.stdout.match(/.+/g) ?? []).map((line) => `${name}: ${label}${line}`));
+      const text = result.stdout.replaceAll(closureTablePattern, '');
+      lines.push(...(text.match(/.+/g) ?? []).map((line) => `${name}: ${label}${line}`));
     }
     return lines;
   };
