@@ -3,13 +3,14 @@ import type { Argv } from '../lib/host/processes/exec.ts';
 import { writeAttributeArgv } from '../lib/pacemaker/attributes.ts';
 import { attributes } from '../meta/attributes.ts';
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
-import { findStandbySiteObjection } from '../status/judge/advice/no-primary.ts';
+import { findBanObjection, findStandbySiteObjection } from '../status/judge/advice/no-primary.ts';
 import { findMaintenanceObjection } from '../status/judge/cluster/pause-text.ts';
 import { findNewFailure } from './failed-step.ts';
 import {
   endCommand,
   firstDefined,
   buildRefusal,
+  buildRunStep,
   type CommandStep,
   type CommandPlan,
   type CommandProgress,
@@ -112,7 +113,7 @@ function formatCandidateLosses(view: View): string {
 }
 
 function listFailoverRefusals(view: View, node: NodeView | undefined, to: string): (CommandPlan | undefined)[] {
-  const objection = findStandbySiteObjection(view) ?? findMaintenanceObjection(view);
+  const objection = findStandbySiteObjection(view) ?? findMaintenanceObjection(view) ?? findBanObjection(view, node);
   return [
     refuseIf(
       node === undefined,
@@ -165,7 +166,10 @@ function nextFailoverStep(view: View, progress: CommandProgress, { to, loss }: F
   if (hasFinishedPromotion(view, name))
     return deleteAcceptedLoss(view, progress, endCommand(0, `${name} is the primary`));
   if (loss !== undefined && !accepted)
-    return { do: 'run', mark: 'accept', says: 'record the accepted loss', argv: acceptedLossArgv(view, name, loss) };
+    return buildRunStep('accept', 'record the accepted loss', acceptedLossArgv(view, name, loss), {
+      kind: 'cfha-accept-loss',
+      nodes: [name],
+    });
   const failure = findPromotionFailure(view, progress.before, name);
   if (failure !== undefined || hasGivenUp(progress))
     return deleteAcceptedLoss(

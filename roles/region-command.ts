@@ -3,6 +3,7 @@
 import type { Argv } from '../lib/host/processes/exec.ts';
 import type { NodeView, View } from '../lib/pacemaker/cib/region-view.ts';
 import { holdsUpCommits } from '../lib/pacemaker/standbys.ts';
+import type { Mark } from '../lib/pacemaker/marks.ts';
 
 /**
  * What a command prints before it acts: its plan, why there is `nothing` to do, or why it is `refused` and the remedy
@@ -16,14 +17,22 @@ export type CommandPlan =
 
 /**
  * The next action of a command: run a program, wait for a state, or end. `says`: the text for the administrator.
- * `mark`: the name under which the finished step is listed in `CommandProgress.done`.
+ * `mark`: the name under which the finished step is listed in `CommandProgress.done`. `sets`: what a watcher must undo
+ * if the command dies before its end.
  */
 export type CommandStep =
-  | { readonly do: 'run'; readonly says: string; readonly argv: Argv; readonly input?: string; readonly mark: string }
+  | {
+      readonly do: 'run';
+      readonly says: string;
+      readonly argv: Argv;
+      readonly input?: string;
+      readonly mark: string;
+      readonly sets?: Mark;
+    }
   | { readonly do: 'wait'; readonly for: string; readonly seconds: number }
   | {
       readonly do: 'end';
-      readonly code: 0 | 1;
+      readonly code: 0 | 1 | 3;
       readonly says: readonly string[];
       readonly record?: Readonly<Record<string, unknown>>;
     };
@@ -109,8 +118,8 @@ export function refuseIf(holds: boolean, because: string, todo: string): Command
 }
 
 /** Returns a step that runs a program. Afterwards `mark` is added to `CommandProgress.done`. */
-export function buildRunStep(mark: string, says: string, argv: Argv): CommandStep {
-  return { do: 'run', mark, says, argv };
+export function buildRunStep(mark: string, says: string, argv: Argv, sets?: Mark): CommandStep {
+  return { do: 'run', mark, says, argv, ...(sets && { sets }) };
 }
 
 /** Returns the step that prints `says` and ends the command with this exit code. */

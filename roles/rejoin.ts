@@ -317,5 +317,5 @@ function nextConsentDeletionStep(
 
 function buildTemporaryStopStep(view: View, node: string, until: Date): CommandStep {
   const argv = createBanArgv(view, { id: constraintId, operation: 'eq', node, until });
-  return { do: 'run', mark: 'leave', says: `stop PostgreSQL on ${node} temporarily`, argv };
+  return buildRunStep('leave', `stop PostgreSQL on ${node} temporarily`, argv, { kind: constraintId });
 }

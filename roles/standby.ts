@@ -3,6 +3,7 @@ import { isReader } from '../lib/pacemaker/node-roles.ts';
 import { findFailedStart, findNewFailure, joinIfAllFailed } from './failed-step.ts';
 import {
   buildRefusal,
+  buildRunStep,
   describeRoleChangeWait,
   describeStandbyStopWait,
   endCommand,
@@ -33,6 +34,8 @@ import {
   listStreamingSuccessors,
   readNodeRole,
 } from '../lib/pacemaker/standbys.ts';
+import { writeAttributeArgv } from '../lib/pacemaker/attributes.ts';
+import type { Mark } from '../lib/pacemaker/marks.ts';
 
 /**
  * Returns a refusal in maintenance mode. Pacemaker would stop or start PostgreSQL only when that mode ends, perhaps
@@ -85,9 +88,23 @@ function planStandby(view: View, node: NodeView | undefined, name: string): Comm
   };
 }
 
+/** A node stays in standby only if the command succeeds, because the region may have no other node left. */
 function nextStandbyStep(view: View, progress: CommandProgress, name: string): CommandStep {
-  if (!progress.done.includes('standby'))
-    return buildStandbyModeStep('standby', getNodeName(findNode(view, name)), 'on');
+  const { done, before } = progress;
+  const node = getNodeName(findNode(view, name));
+  const isOwnMark = findNode(before, name)?.standby !== true;
+  if (!done.includes('standby'))
+    return buildStandbyModeStep('standby', node, isOwnMark ? { kind: 'cfha-standby', nodes: [node] } : undefined);
+  const step = waitForStandby(view, progress, name);
+  const [failure] = readFailure(step);
+  if (done.includes('unstandby'))
+    return endCommand(1, failure ?? 'cancelled', `${name} is not in standby`, 'see cfha status for the remedy');
+  return failure !== undefined && isOwnMark ? buildStandbyModeStep('unstandby', node) : step;
+}
+
+const readFailure = (step: CommandStep): readonly string[] => (step.do === 'end' && step.code === 1 ? step.says : []);
+
+function waitForStandby(view: View, progress: CommandProgress, name: string): CommandStep {
   const primary = findPrimaryNode(view);
   const node = findNode(view, name);
   if (node?.standby === true && !isPostgresRunning(node) && isPrimary(view, primary))
@@ -127,7 +144,7 @@ function planStandbyEnd(view: View, node: NodeView | undefined, name: string): C
 
 function nextStandbyEndStep(view: View, progress: CommandProgress, name: string): CommandStep {
   const node = findNode(view, name);
-  if (!progress.done.includes('unstandby')) return buildStandbyModeStep('unstandby', getNodeName(node), 'off');
+  if (!progress.done.includes('unstandby')) return buildStandbyModeStep('unstandby', getNodeName(node));
   if (isFollowing(view, node)) return endCommand(0, `${name} ${describeFollowing(view, node)}`);
   if (isPrimary(view, node)) return endCommand(0, `${name} is the primary`);
   const now = getAttribute(view, node, 'status') === 'STOP' ? 'PostgreSQL is stopped' : 'it does not stream';
@@ -141,12 +158,12 @@ function nextStandbyEndStep(view: View, progress: CommandProgress, name: string)
   );
 }
 
-function buildStandbyModeStep(mark: 'standby' | 'unstandby', node: string, value: 'on' | 'off'): CommandStep {
-  const what = value === 'on' ? '--update=on' : '--delete';
-  return {
-    do: 'run',
+function buildStandbyModeStep(mark: 'standby' | 'unstandby', node: string, sets?: Mark): CommandStep {
+  const value = mark === 'standby' ? 'on' : undefined;
+  return buildRunStep(
     mark,
-    says: `${mark} ${node}`,
-    argv: ['crm_attribute', `--node=${node}`, '--name=standby', '--lifetime=forever', what],
-  };
+    `${mark} ${node}`,
+    writeAttributeArgv({ node, name: 'standby', lifetime: 'forever', value }),
+    sets,
+  );
 }

@@ -21,6 +21,8 @@ export const voterFile = `${stateFolder}/global-keeper.json`;
 export const rewindMarkFile = `${stateFolder}/global-rewinding`;
 /** This file exists from the start of a rejoin until the server streams, or is the primary. */
 export const rejoinMarkFile = `${stateFolder}/global-rejoining`;
+/** This file exists from the stop of this primary for a switchover, until either site is the primary. */
+export const handoverMarkFile = `${stateFolder}/global-handing-over`;
 /**
  * The lock file of a site. A program takes this lock before changing the site, so that only one program changes the
  * site at a time.

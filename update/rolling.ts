@@ -1,7 +1,7 @@
 // The steps of a minor update of PostgreSQL or of the operating system. The standbys are updated first, then a
 // switchover follows, then the former primary is updated.
 import { findAbsentNode } from '../bootstrap/procedure/step-ids.ts';
-import { OperationalError } from '../lib/host/processes/exec.ts';
+import { OperationalError, type Argv } from '../lib/host/processes/exec.ts';
 import { transientUnitArgv } from '../lib/host/processes/systemd.ts';
 import { findNode, isPrimary, findPrimaryNode, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { runUpdateCommand } from './packages/update-command.ts';
@@ -19,6 +19,7 @@ import {
   type ProcedureHosts,
 } from './region.ts';
 import { isFollowing } from '../lib/pacemaker/standbys.ts';
+import { outOfServiceFile } from '../lib/changes/marks.ts';
 
 export type RollingOptions = {
   /** The administrator's shell command that installs the packages; undefined if they are installed already. */
@@ -87,7 +88,7 @@ export async function expectSwitchoverPossible(
 }
 
 /**
- * An administrator may have put a node back into service since a failed step. Then the returned procedure stops that
+ * Its watcher or an administrator may have put a node back into service since a failed step. Then the returned procedure stops that
  * node again before it continues. Throws if the region cannot do without the node, which may be the primary by now.
  */
 export async function repeatUndoneStops(
@@ -105,6 +106,8 @@ export async function repeatUndoneStops(
   return { ...procedure, finished: procedure.finished.filter((id) => !undone.includes(id)) };
 }
 
+const markOutOfServiceArgv: Argv = ['install', '-D', '--mode=600', '/dev/null', outOfServiceFile];
+
 /** Returns the steps that take one standby out of the cluster, update it, and wait until it streams again. */
 function listNodeSteps(
   region: ConnectedRegion,
@@ -120,19 +123,21 @@ function listNodeSteps(
       // The server is stopped already if an earlier run has died in this step.
       const { code, stdout } = await region.hosts.run(node, { argv: asPostgresArgv(versionArgv), timeoutMs: 60_000 });
       if (code === 0) before = `; before: ${stdout.trim()}`;
+      await runOn(region, node, markOutOfServiceArgv);
       await runCfha(region, node, ['standby', node]);
     }),
     // The cluster is stopped on the node too, because the update may replace Pacemaker and Corosync.
     createStep(`stop-cluster:${node}`, `stop the cluster on ${node}`, () =>
       runOn(region, node, ['pcs', 'cluster', 'stop']),
     ),
-    ...listHostUpdateSteps(region, { ...options, node }),
+    ...listHostUpdateSteps(region, { ...options, node, mark: outOfServiceFile }),
     createStep(
       `unstandby:${node}`,
       `start ${node}, and wait until it ${isDelayed ? 'replays with its delay' : 'streams'}`,
       async () => {
         await runOn(region, node, ['pcs', 'cluster', 'start', '--wait=300']);
         await runCfha(region, node, ['unstandby', node]);
+        await runOn(region, node, ['rm', '-f', outOfServiceFile]);
         region.report(`  ${node} runs PostgreSQL ${await runAsPostgres(region, node, versionArgv)}${before}`);
       },
     ),
@@ -142,14 +147,14 @@ function listNodeSteps(
 /** Returns the steps of --command and --reboot, for a host that is out of service. */
 export function listHostUpdateSteps(
   region: ProcedureHosts,
-  { node, command, reboot }: RollingOptions & { node: string },
+  { node, command, reboot, mark }: RollingOptions & { node: string; mark?: string },
 ): readonly Step[] {
   return [
     ...(command === undefined
       ? []
       : [
           createStep(`command:${node}`, `run the command on ${node}`, () =>
-            runUpdateCommand(region, { node, command }),
+            runUpdateCommand(region, { node, command, mark }),
           ),
         ]),
     ...(reboot === true ? [createStep(`reboot:${node}`, `reboot ${node}`, () => rebootNode(region, node))] : []),

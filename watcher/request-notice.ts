@@ -4,9 +4,13 @@ import { watch, type FSWatcher } from 'node:fs';
 import { readByteRange, readFileSize } from '../lib/host/files/bounded-read.ts';
 import { requestAttribute } from '../status/facts/request.ts';
 import { askedAttribute } from '../status/facts/topics/pace.ts';
+import { shutdownRequestAttribute } from '../status/facts/topics/shutdown.ts';
 
 /** The attribute manager logs `NAME[node]`, and then the CIB manager `name="NAME"`. */
-const marks = [`${askedAttribute}[`, `${requestAttribute.name}[`, `${requestAttribute.name}"`];
+const marks = [
+  `${askedAttribute}[`,
+  ...[requestAttribute, shutdownRequestAttribute].flatMap(({ name }) => [`${name}[`, `${name}"`]),
+];
 const maxReadBytes = 256 * 1024;
 
 export type RequestNotice = Readonly<{

@@ -28,6 +28,8 @@ import { superviseStorageGuard } from './storage/guard-process.ts';
 import { createRegionReader } from './region.ts';
 import { createMeasurers } from './measure/measurers.ts';
 import { publishMeasurements } from './publisher.ts';
+import { pacemakerDropInPath, pacemakerDropInText } from '../lib/pacemaker/drop-in.ts';
+import { createShutdownTask } from './act/shutdown-task.ts';
 
 const watcherUnitFile = unitFilePath(`${watcherName}.service`);
 
@@ -59,7 +61,7 @@ export async function runMeasurements(resource: string | undefined, { out, err }
   await Promise.all([
     publishMeasurements(
       context,
-      { measurers: createMeasurers(session), actors: createRecordTasks() },
+      { measurers: createMeasurers(session), actors: [...createRecordTasks(), createShutdownTask()] },
       measurerDirectory,
     ),
     repeatTask(
@@ -136,9 +138,19 @@ async function proposeInstallation(resource: string | undefined): Promise<Propos
   const text = name === measurerName ? await buildMeasurerUnit(resource, exec) : renewWatcherUnit();
   const unit = `${name}.service`;
   return {
-    plan: [`write ${unitFilePath(unit)}`, `enable and restart ${unit}`],
+    plan: [`write ${unitFilePath(unit)} and ${pacemakerDropInPath}`, `enable and restart ${unit}`],
     run: async (report) => {
-      await installUnits({ files: [{ path: unitFilePath(unit), text }], enable: [name], restart: [name] }, exec);
+      await installUnits(
+        {
+          files: [
+            { path: unitFilePath(unit), text },
+            { path: pacemakerDropInPath, text: pacemakerDropInText },
+          ],
+          enable: [name],
+          restart: [name],
+        },
+        exec,
+      );
       report(
         'end',
         { code: 0, units: [unit] },

@@ -14,6 +14,7 @@ import { answerMonitors, createMonitorCheck, leaveSomeMonitorsToAgent } from './
 import type { WatcherContext } from './region.ts';
 import type { StandingSession } from './standing-session.ts';
 import { superviseStorageGuard } from './storage/guard-process.ts';
+import { createNodeReturn } from './act/leftovers/node-return.ts';
 
 export type WatcherOptions = ActorOptions & {
   readonly resource: string | undefined;
@@ -41,6 +42,7 @@ export function createWatcherTasks(context: WatcherContext, session: StandingSes
       actions: ['report_crash', 'kill_orphans', 'kill_frozen_primary', 'clear_failure'],
       run: () => watchPostmaster(context, !reportOnly, session).then(clearFailure),
     },
+    { actions: ['undo_dead_command'], run: createNodeReturn(context) },
     { actions: ['skip_fencing_delay', 'complete_fencing'], run: () => watchPeer(context, !reportOnly) },
   ];
   if (resource !== undefined) {

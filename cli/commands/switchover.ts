@@ -11,6 +11,7 @@ export const switchoverDeclaration = declareCommand({
   word: 'switchover',
   summary: 'Promote the standby with all WAL, and make the primary its standby',
   group: 'daily',
+  exitCodes: { ...regionChange.exitCodes, 3: 'done, but the old primary has crashed during its shutdown' },
   options: {
     ...regionChange.options,
     ...lossOptions,

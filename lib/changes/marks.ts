@@ -10,6 +10,9 @@ export const recordFolder = '/var/lib/cfha/changes';
 /** The record of an unfinished update or restore, on one node. */
 export const procedureFile = '/var/lib/cfha/procedure.json';
 
+/** Exists while an update has this node out of service, and PostgreSQL could run there. */
+export const outOfServiceFile = '/var/lib/cfha/out-of-service';
+
 /** Exists during the drills in a region with a preferred primary. Drills reboot nodes, so a lock would not last. */
 export const drillMarkFile = '/var/lib/cfha/drills';
 /** The mark of drills that were killed counts for this time. */

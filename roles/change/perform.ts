@@ -24,10 +24,11 @@ import type { CommandPlan, CommandProgress, RegionCommand } from '../region-comm
 import { findPrimaryNode, getAttribute, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { readPoolers, type Poolers } from '../../lib/postgres/client/pooler.ts';
 import { isPromotionPlan } from '../../history/signs.ts';
-import { checkpointBeforePause, createPoolerPauseToggle, describePause } from '../switchover/pooler-pause.ts';
+import { createPoolerPauseToggle, describePause } from '../switchover/pooler-pause.ts';
 import { findUnloggedLoss, warnAboutUnloggedTables } from '../switchover/unlogged-query.ts';
 import { prepareShutdown } from './preparation.ts';
 import { refuseUnfitNodes, testNodes } from './successor-test.ts';
+import { describeMissingCheckpoint, writeCheckpoint } from './checkpoint.ts';
 
 export type RegionCommandOptions = ChangeOptions &
   TransactionOptions & {
@@ -50,8 +51,8 @@ type RunContext = StepContext &
   };
 
 /**
- * The lifetime of the location constraint that a switchover or a rejoin creates. The command removes its constraint
- * long before this time, so the constraint expires only if cfha was killed.
+ * The lifetime of the location constraint that a switchover or a rejoin creates. It expires only if the command
+ * has died in a region without watchers.
  */
 const constraintLifetimeMs = 600_000;
 
@@ -109,8 +110,12 @@ function findPoolersToPause(command: RegionCommand, view: View): Poolers | undef
 async function noteEffectOnClients(command: RegionCommand, view: View, context: RunContext): Promise<TransactionNotes> {
   if (command.stopsPrimary?.(view) !== true) return {};
   const notes = await noteLongTransactions(createPrimaryQuery(view, context.exec), context);
-  if (context.poolers === undefined) return notes;
-  return { ...notes, warnings: [...(notes.warnings ?? []), ...(await describePause(context.poolers))] };
+  const warnings = [
+    ...(notes.warnings ?? []),
+    ...(await describeMissingCheckpoint(view, context.exec)),
+    ...(context.poolers === undefined ? [] : await describePause(context.poolers)),
+  ];
+  return warnings.length === 0 ? notes : { ...notes, warnings };
 }
 
 /** For `--plan`, which may not even ask the nodes to measure again. */
@@ -201,7 +206,9 @@ export function mustStayPaused(command: RegionCommand, view: View, progress: Com
 async function performStepsWithPoolerPause(command: RegionCommand, before: View, context: RunContext): Promise<number> {
   const { poolers } = context;
   if (poolers === undefined) return performSteps(command, before, context);
-  await checkpointBeforePause(before, context.exec, context.printer.poolers);
+  // A forced switchover has had no preparation, and the pause must not last as long as a checkpoint.
+  if (command.preparation?.(before) === undefined)
+    await writeCheckpoint(before, { ...context, report: context.printer.poolers });
   const present = await readIfPlanUnchanged(command, before, context);
   if (present === undefined) return 2;
   const setPaused = createPoolerPauseToggle(poolers, context.exec, context.printer.poolers);

@@ -1,21 +1,17 @@
 // Does the long work before a planned shutdown of the primary, while clients can still write and no timeout of
 // Pacemaker runs.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { buildSuperuserTarget } from '../../agent/act/server.ts';
-import { findOwnPostmaster, readOwnPidFile } from '../../agent/look/files.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
-import { findNode, findPrimaryNode, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
-import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
-import { openSession, type ConnectionTarget } from '../../lib/postgres/client/session.ts';
-import { watchCheckpointer } from '../../lib/postgres/recovery/sample.ts';
-import { createMonitorContext } from '../../status/collect/server/local-query.ts';
+import type { NodeView, View } from '../../lib/pacemaker/cib/region-view.ts';
 import { readMeasurements } from '../../status/collect/measurements.ts';
 import { readTopic } from '../../status/facts/topic.ts';
 import { formatRemedy } from '../../status/report/wording.ts';
 import { buildRefusal, type CommandPlan, type Preparation } from '../region-command.ts';
 import { backlogTopic, describeBacklog, type Backlog } from '../../status/judge/nodes/backlog.ts';
 import { testNodes, type PreparationWorld } from './successor-test.ts';
+import { refuseBlockedShutdown } from '../switchover/shutdown-blockers.ts';
+import { writeCheckpoint } from './checkpoint.ts';
 
 /** How long the preparation waits for work that does not advance. */
 const maxIdleMs = 30_000;
@@ -29,8 +25,9 @@ export async function prepareShutdown(
 ): Promise<CommandPlan | undefined> {
   const { successor } = preparation;
   const refusal = (successor && (await awaitReplay(successor, world))) ?? (await testNodes(preparation, view, world));
-  if (refusal === undefined) await writeCheckpoint(view, world);
-  return refusal;
+  if (refusal !== undefined) return refusal;
+  const blockers = await writeCheckpoint(view, world);
+  return successor && refuseBlockedShutdown(blockers);
 }
 
 async function awaitReplay(
@@ -60,33 +57,4 @@ async function readLongBacklog(node: NodeView, exec: Exec): Promise<Extract<Back
   return 'value' in reading && 'bytes' in reading.value && reading.value.replay !== 'blocked'
     ? reading.value
     : undefined;
-}
-
-/**
- * Leaves little for the shutdown checkpoint, which must fit into a timeout. That is possible only on the node of the
- * primary.
- */
-async function writeCheckpoint(view: View, { exec, stopping, report }: PreparationWorld): Promise<void> {
-  const context = await createMonitorContext(view, exec);
-  if (context === undefined || findNode(view, context.call.node) !== findPrimaryNode(view)) return;
-  const postmaster = findOwnPostmaster(context, readOwnPidFile(context));
-  if (postmaster === undefined) return;
-  const isWorking = watchCheckpointer(postmaster, maxIdleMs);
-  const notice = setTimeout(() => report('clients continue while the primary writes a checkpoint'), reportMs);
-  await runCheckpointWhile(() => !stopping() && isWorking(), buildSuperuserTarget(context))
-    .catch((error: unknown) =>
-      report(`the checkpoint is left to the shutdown: ${describeSessionFailure(error).message}`),
-    )
-    .finally(() => clearTimeout(notice));
-}
-
-async function runCheckpointWhile(mayContinue: () => boolean, target: ConnectionTarget): Promise<void> {
-  const session = await openSession({ ...target, connectMs: 5000, timeoutMs: 86_400_000 });
-  const watch = setInterval(() => {
-    if (!mayContinue()) session.destroy();
-  }, 500);
-  await session.query('checkpoint').finally(() => {
-    clearInterval(watch);
-    session.end();
-  });
 }

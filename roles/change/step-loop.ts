@@ -8,6 +8,8 @@ import { getAttribute, type View } from '../../lib/pacemaker/cib/region-view.ts'
 import { watchReplayPosition } from './replay-position.ts';
 import { watchRecoveryRecords } from '../../meta/recovery-record.ts';
 import { listRecoveries } from '../../status/judge/nodes/recovery.ts';
+import type { MarkKind } from '../../lib/pacemaker/marks.ts';
+import { forgetMark, recordMark } from '../../lib/pacemaker/own-marks.ts';
 
 export const pollIntervalMs = 250;
 
@@ -26,11 +28,12 @@ export async function performSteps(
   command: RegionCommand,
   before: View,
   { read, exec, stopping, printer, beforeStep, preparedMs }: StepContext,
-): Promise<0 | 1> {
+): Promise<0 | 1 | 3> {
   let progress: CommandProgress = { before, done: [], sinceMs: 0, quietMs: 0, nowMs: timeOfDayMs(), stopping: false };
   let since = monotonicMs();
   let awaited = { for: '', at: since };
   let view = before;
+  const marks = new Set<MarkKind>();
   const readReplayed = watchReplayPosition(command.awaitsStandby, exec);
   const followRecoveries = createRecoveryFollower(printer.progress);
   for (;;) {
@@ -51,15 +54,21 @@ export async function performSteps(
       stopping: stopping(),
     });
     awaited = updateAwaitedState(step, awaited, now);
+    await forgetMarksAtEnd(step, marks, exec);
     printer.step(step);
     if (step.do === 'end') return step.code;
     if (step.do === 'run') {
-      await executeRunStep(step, exec);
+      await executeRunStep(step, marks, exec);
       progress = { ...progress, done: [...progress.done, step.mark] };
       since = monotonicMs();
     } else await new Promise((resolve) => setTimeout(resolve, waitMs));
     view = (await readRegionIfAnswering(read)) ?? view;
   }
+}
+
+/** A command that reaches its end has removed each mark, or wants it to stay. After an error, a watcher undoes them. */
+async function forgetMarksAtEnd(step: CommandStep, marks: ReadonlySet<MarkKind>, exec: Exec): Promise<void> {
+  if (step.do === 'end') for (const kind of marks) await forgetMark(kind, exec);
 }
 
 /** Returns a function that prints each advance of a recovery, and gives the time of the last one. */
@@ -99,10 +108,15 @@ async function readRegionIfAnswering(read: StepContext['read']): Promise<View | 
 }
 
 async function executeRunStep(
-  { argv, input = '', says }: Extract<CommandStep, { do: 'run' }>,
+  { argv, input = '', says, sets }: Extract<CommandStep, { do: 'run' }>,
+  marks: Set<MarkKind>,
   exec: Exec,
 ): Promise<void> {
   getCurrentChange()?.step({ says });
+  if (sets !== undefined) {
+    await recordMark(sets, exec);
+    marks.add(sets.kind);
+  }
   const { code, stderr, failure } = await exec({ argv, input, timeoutMs: 60_000 });
   if (code !== 0)
     throw new OperationalError(

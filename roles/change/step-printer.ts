@@ -12,8 +12,8 @@ export function createStepPrinter(json: boolean, output: Output) {
     step: (step: CommandStep): void => {
       if (step.do === 'wait' && step.for === waitingFor) return;
       waitingFor = step.do === 'wait' ? step.for : '';
-      if (!json && step.do === 'end' && step.code !== 0) output.err(`${formatStep(step)}\n`);
-      else report(step.do, { ...step, do: undefined }, formatStep(step));
+      if (!json && step.do === 'end' && step.code === 1) output.err(`${formatStep(step)}\n`);
+      else report(step.do, { ...step, do: undefined, sets: undefined }, formatStep(step));
     },
   };
 }

@@ -3,8 +3,7 @@ import type { Exec } from '../../lib/host/processes/exec.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import { calculateConstraintExpiry, performRegionCommand, type RegionCommandOptions } from '../change/perform.ts';
-import { queryLocalServer } from '../../status/collect/server/local-query.ts';
-import { listKnownReceivers, parseShutdownBlockers, shutdownBlockersSql } from './shutdown-blockers.ts';
+import { findShutdownBlockers } from './shutdown-blockers.ts';
 import { createSwitchoverCommand } from './switchover.ts';
 
 type SwitchoverOptions = RegionCommandOptions & {
@@ -18,9 +17,4 @@ export function switchoverCommand({ to, force, ...options }: SwitchoverOptions, 
     return createSwitchoverCommand(to, calculateConstraintExpiry(), blockers);
   };
   return performRegionCommand(create, options, terminal);
-}
-
-/** Returns what would delay a shutdown of the primary; empty unless this node is the primary and its server answers. */
-export async function findShutdownBlockers(view: View, exec: Exec): Promise<readonly string[]> {
-  return parseShutdownBlockers(await queryLocalServer(shutdownBlockersSql, view, exec), listKnownReceivers(view));
 }

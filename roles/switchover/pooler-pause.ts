@@ -2,16 +2,12 @@
 // error. If a pooler stayed paused, its clients could not reach the database. So the systemd unit
 // cfha-resume-poolers.service (`guardUnit`) starts before the pause. That unit waits for a file lock that this process
 // holds, and then resumes the poolers. The kernel releases the lock when this process ends, so the poolers are resumed
-// even if this process is killed.
+// even if this process is killed. If its node is lost, the watcher of another node resumes them.
 import { performChange, type ChangeOptions, type ChangeTerminal } from '../../lib/command/change.ts';
 import type { Report } from '../../lib/command/plan.ts';
-import { runCheckpoint } from '../../agent/act/server.ts';
-import { monotonicMs } from '../../lib/host/clock.ts';
 import { takeFileLock } from '../../lib/host/files/file-lock.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { getInvokedPath } from '../../lib/host/processes/own-executable.ts';
-import { readLocalName } from '../../lib/pacemaker/attributes.ts';
-import { findNode, findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { readPoolers, type Poolers } from '../../lib/postgres/client/pooler.ts';
 import {
   callEachPoolerDatabase,
@@ -20,33 +16,16 @@ import {
   resumeDatabase,
   testPause,
 } from '../../lib/postgres/client/pooler-databases.ts';
-import { createMonitorContext } from '../../status/collect/server/local-query.ts';
 import { regionFileAdvice } from '../../lib/region-variable.ts';
 import { executablePath } from '../../meta/executable-path.ts';
 import { isUnitActive, isUnitActiveArgv, transientUnitArgv } from '../../lib/host/processes/systemd.ts';
+import { listOwnWork } from '../../lib/changes/own-node.ts';
+import { forgetMark, recordMark } from '../../lib/pacemaker/own-marks.ts';
 
 const lockFile = '/run/cfha-poolers/pause.lock';
 const guardUnit = 'cfha-resume-poolers.service';
 /** After this time `guardUnit` resumes the poolers, even if cfha still holds the lock. */
 export const maxPauseSeconds = 100;
-
-/** Limits the checkpoint to one minute: `runCheckpoint` gives the checkpoint a third of the time until its deadline. */
-const checkpointDeadlineMs = 180_000;
-
-/**
- * Runs CHECKPOINT if this node is the primary, and waits at most a minute for the result. The checkpoint during the
- * demotion then has little to write, which shortens the pause of the poolers.
- */
-export async function checkpointBeforePause(view: View, exec: Exec, report: (line: string) => void): Promise<void> {
-  const isPrimaryHere = findNode(view, await readLocalName(exec)) === findPrimaryNode(view);
-  const context = isPrimaryHere ? await createMonitorContext(view, exec) : undefined;
-  if (context === undefined)
-    return report(
-      'this node cannot write a checkpoint before the poolers pause, so their clients wait longer; to avoid that, run this command on the primary',
-    );
-  report('write a checkpoint while clients continue');
-  await runCheckpoint({ ...context, deadline: monotonicMs() + checkpointDeadlineMs });
-}
 
 /**
  * For the plan: returns what the poolers' clients will notice. Throws `OperationalError` if a pooler cannot be paused.
@@ -75,6 +54,7 @@ export function createPoolerPauseToggle(
     if (paused && lock === undefined) {
       throwOnPoolerProblems(await callEachPoolerDatabase(poolers, expectNotPaused), 'cannot be paused');
       lock = await startResumeGuard(exec);
+      await recordMark({ kind: 'cfha-pooler-pause' }, exec);
       await pauseAll(poolers, report);
     } else if (!paused && lock !== undefined) {
       await resumeAll(poolers, exec, report);
@@ -96,7 +76,9 @@ async function resumeAll(poolers: Poolers, exec: Exec, report: (line: string) =>
       ? 'resume the poolers'
       : `a pooler is still paused (${problems.join('; ')}); ${guardUnit} repeats the attempt`,
   );
-  if (problems.length === 0) await exec({ argv: ['systemctl', 'stop', guardUnit], timeoutMs: 10_000 });
+  if (problems.length > 0) return;
+  await exec({ argv: ['systemctl', 'stop', guardUnit], timeoutMs: 10_000 });
+  await forgetMark('cfha-pooler-pause', exec);
 }
 
 /**
@@ -108,6 +90,8 @@ export async function beginTimedPause(poolers: Poolers, exec: Exec, report: (lin
   throwOnPoolerProblems(await callEachPoolerDatabase(poolers, expectNotPaused), 'cannot be paused');
   const script = `sleep ${maxPauseSeconds}; until "$0" switchover --resume-poolers; do sleep 3; done`;
   await startGuardUnit(exec, script, executablePath);
+  const change = listOwnWork().find(({ isExclusive }) => isExclusive);
+  if (change !== undefined) await recordMark({ kind: 'cfha-pooler-pause' }, exec, change.id);
   await pauseAll(poolers, report);
 }
 

@@ -106,7 +106,9 @@ async function attemptSwitchover(
   const options = { resource: view.resource, to, waitForTransactions, acceptLoss, plan: false, yes: true, json: false };
   const { last, out, err } = captureLastMessage(terminal);
   const code = await switchoverCommand(options, { ...terminal, out, err });
-  return code === 2 ? describeCancellation(last()) : { code, result: `${code === 0 ? 'done' : 'failed'}: ${last()}` };
+  return code === 2
+    ? describeCancellation(last())
+    : { code, result: `${code === 0 || code === 3 ? 'done' : 'failed'}: ${last()}` };
 }
 
 /**

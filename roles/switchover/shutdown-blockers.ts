@@ -3,6 +3,9 @@
 import type { Row } from '../../lib/postgres/client/session.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import { parseJson } from '../../lib/json.ts';
+import type { Exec } from '../../lib/host/processes/exec.ts';
+import { queryLocalServer } from '../../status/collect/server/local-query.ts';
+import { buildRefusal, type CommandPlan } from '../region-command.ts';
 
 // The query works with PostgreSQL 12 and later. The query lists each WAL receiver that has not replied for 30 s. For a
 // receiver that has not confirmed all sent WAL, the limit is 2 s.
@@ -48,4 +51,17 @@ function describeStalledReceiver(entry: unknown, known: readonly string[]): read
   return [
     `the WAL receiver ${name} (pid ${String(pid)}, ${String(address)}), which is not in the cluster, has confirmed nothing for ${String(seconds)} s`,
   ];
+}
+
+/** Returns what would delay a shutdown of the primary; empty unless this node is the primary and its server answers. */
+export async function findShutdownBlockers(view: View, exec: Exec): Promise<readonly string[]> {
+  return parseShutdownBlockers(await queryLocalServer(shutdownBlockersSql, view, exec), listKnownReceivers(view));
+}
+
+export function refuseBlockedShutdown(blockers: readonly string[]): CommandPlan | undefined {
+  if (blockers.length === 0) return undefined;
+  return buildRefusal(
+    `something would delay the shutdown of the primary: ${blockers.join('; ')}`,
+    'repair the cause; or accept the delay: cfha switchover --force',
+  );
 }

@@ -1,5 +1,5 @@
 // cfha switchover: Pacemaker demotes the primary and promotes a standby, without data loss. A temporary constraint
-// forbids the promotion of the old primary. The constraint expires by itself if this process is killed.
+// forbids the promotion of the old primary. If this process dies, a watcher removes the constraint.
 import { findMaintenanceObjection } from '../../status/judge/cluster/pause-text.ts';
 import { readPromotionObstacle } from '../../status/judge/nodes/standby-obstacle.ts';
 import { formatRemedy } from '../../status/report/wording.ts';
@@ -34,6 +34,8 @@ import { createBanArgv, deleteConstraintArgv } from '../../lib/pacemaker/cib/tem
 import { nodeChangeAdvice, parseNodeChangeId } from '../../lib/pacemaker/node-change.ts';
 import { listPromotableNodes } from '../../lib/pacemaker/standbys.ts';
 import { isReader } from '../../lib/pacemaker/node-roles.ts';
+import { isTrue } from '../../lib/pacemaker/cib/values.ts';
+import { refuseBlockedShutdown } from './shutdown-blockers.ts';
 
 /** The ID of the constraint that forbids the promotion of the old primary. */
 export const constraintId = 'cfha-switchover';
@@ -89,12 +91,7 @@ function refuseIfTargetDamaged(plan: CommandPlan, view: View, to: string | undef
 }
 
 function refuseIfShutdownBlocked(plan: CommandPlan, blockers: readonly string[]): CommandPlan {
-  return 'plan' in plan && blockers.length > 0
-    ? buildRefusal(
-        `something would delay the shutdown of the primary: ${blockers.join('; ')}`,
-        'repair the cause; or accept the delay: cfha switchover --force',
-      )
-    : plan;
+  return ('plan' in plan ? refuseBlockedShutdown(blockers) : undefined) ?? plan;
 }
 
 /**
@@ -237,7 +234,7 @@ function nextSwitchoverStep(view: View, progress: CommandProgress, { to, until }
     role: 'Promoted',
     until,
   });
-  return buildRunStep('begin', `forbid the promotion of ${pair.old} temporarily`, argv);
+  return buildRunStep('begin', `forbid the promotion of ${pair.old} temporarily`, argv, { kind: constraintId });
 }
 
 type SwitchedNodes = { readonly old: string; readonly target: string };
@@ -266,7 +263,9 @@ function selectTargetOnlyStep(view: View, progress: CommandProgress, pair: Switc
     role: 'Promoted',
     until,
   });
-  return buildRunStep('reserve', `permit only the promotion of ${pair.target} for ${limitSeconds.target} s`, argv);
+  return buildRunStep('reserve', `permit only the promotion of ${pair.target} for ${limitSeconds.target} s`, argv, {
+    kind: targetConstraintId,
+  });
 }
 
 function waitForPromotion(view: View, progress: CommandProgress, pair: SwitchedNodes): CommandStep {
@@ -340,7 +339,15 @@ function endWithLossReport(view: View, { old, target }: SwitchedNodes, progress:
   const proven = ended !== undefined && position !== undefined && position > ended;
   const proof = proven
     ? `${progress.emptiesUnlogged === true ? loggedDataMessage : losslessMessage}: the WAL of ${old} ended with the record at ${ended}, and ${target} had WAL up to ${position} at its promotion`
-    : `data loss cannot be ruled out: ${old} did not record the end of its WAL`;
+    : `${describeUnprovenEnd(progress.before, target)}: ${old} did not record the end of its WAL`;
   const record = { from: old, to: target, ended, position, proven };
-  return { do: 'end', code: 0, says: [`${target} is the primary`, proof], record };
+  // Only with these parameters does a clean shutdown record the end, so that a missing record means a crash.
+  const isProofDue = demotesToStandby(view) && !isTrue(view.parameters['restart_on_promote']);
+  return { do: 'end', code: proven || !isProofDue ? 0 : 3, says: [`${target} is the primary`, proof], record };
+}
+
+function describeUnprovenEnd(before: View, target: string): string {
+  return getAttribute(before, findNode(before, target), 'dataStatus') === 'STREAMING|SYNC'
+    ? `${target} was the synchronous standby, so it has each acknowledged commit, but the shutdown was not proved to be clean`
+    : 'data loss cannot be ruled out';
 }

@@ -42,6 +42,8 @@ import { noLoss } from '../rules/loss/bound.ts';
 import { recordPromotion } from '../site/promotion-record.ts';
 import { refuseUnfitSite } from '../status/judge/fitness.ts';
 import { readStatusOnSite } from '../status/own-site.ts';
+import { handoverMarkFile } from '../paths.ts';
+import { writePublicFile } from '../site/public-file.ts';
 
 /**
  * Returns the address for ssh to the other site. In a region, prefers the primary's node, then a standby's node, then
@@ -315,6 +317,7 @@ export async function handOverPrimary(site: Site, out: (text: string) => void): 
   if (target !== undefined)
     await query({ ...target, timeoutMs: 300_000 }, (rows) => (rows.length === 0 ? 'checkpoint' : undefined));
   out(`${gateClosingLine}\n`);
+  writePublicFile(handoverMarkFile, '');
   await takeSteps([...planClientCutOff('a switchover to the other site'), { do: 'stop server' }], site);
   const { programs, data } = site.spec.postgres;
   const control = await execAs(

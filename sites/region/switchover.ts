@@ -10,6 +10,7 @@ import type { Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { watchRecoveryRecords } from '../../meta/recovery-record.ts';
 import { findOwnHost } from '../config/site.ts';
 import { promoteRegion, readRegionView, runClusterProgram, type RegionSite } from './cluster.ts';
+import { forgetMark, recordMark } from '../../lib/pacemaker/own-marks.ts';
 
 /**
  * Time limit for the restart of the standbys and the promotion, in seconds, counted from the last advance of a
@@ -26,11 +27,13 @@ const promotionTimeoutSeconds = 600;
 export async function withoutTakeover<T>(site: RegionSite, work: () => Promise<T>): Promise<T> {
   const node = findNode(await readRegionView(site), findOwnHost(site).host)?.name ?? '';
   const mark = (value?: string) => runClusterProgram(site, writeAttributeArgv({ node, ...switchoverAttribute, value }));
+  await recordMark({ kind: switchoverAttribute.name, nodes: [node] }, site.exec);
   await mark('yes');
   try {
     return await work();
   } finally {
     await mark();
+    await forgetMark(switchoverAttribute.name, site.exec);
   }
 }
 

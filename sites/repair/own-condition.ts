@@ -2,7 +2,7 @@
 import { exists } from '../../lib/host/files/disk.ts';
 import { isRegion } from '../config/site-hosts.ts';
 import { isTurnedOffAt, type Site } from '../config/site.ts';
-import { rejoinMarkFile } from '../paths.ts';
+import { handoverMarkFile, rejoinMarkFile } from '../paths.ts';
 import { readSitePause } from '../pause/record.ts';
 import type { Facts, ServerState } from '../rules/facts.ts';
 import { defaultStorageTimeoutSeconds } from '../rules/serving/own-storage.ts';
@@ -21,6 +21,7 @@ export async function lookAtOwnCondition(site: Site, server: ServerState): Promi
     ...(isTurnedOffAt(site, 'restart_server') && { staysStopped: true }),
     isRewindInterrupted: isRewindInterrupted(site),
     isRejoinUnfinished: exists(rejoinMarkFile),
+    ...(exists(handoverMarkFile) && { isHandingOver: true }),
   };
 }
 

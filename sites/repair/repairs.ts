@@ -5,9 +5,15 @@ import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
 import { isUnitActive, isUnitActiveArgv, transientUnitArgv } from '../../lib/host/processes/systemd.ts';
 import { parseJson } from '../../lib/json.ts';
 import type { Site } from '../config/site.ts';
-import { rejoinMarkFile } from '../paths.ts';
+import { handoverMarkFile, rejoinMarkFile } from '../paths.ts';
 import type { Facts } from '../rules/facts.ts';
-import { isServerHealed, paceRepair, type RepairAttempt, type RepairPace } from '../rules/serving/repair.ts';
+import {
+  hasHandoverEnded,
+  isServerHealed,
+  paceRepair,
+  type RepairAttempt,
+  type RepairPace,
+} from '../rules/serving/repair.ts';
 import { runProgram } from '../site/programs.ts';
 import { writePublicFile } from '../site/public-file.ts';
 import { wakeWatch } from '../site/saved-state.ts';
@@ -29,24 +35,41 @@ export const readRepairAttempt = (): RepairAttempt | undefined =>
 const mayHaveOrphans = ({ server, region, isPaused }: Facts): boolean =>
   server === 'stopped' && region === undefined && isPaused !== true;
 
+function deleteObsoleteMarks(facts: Facts): void {
+  if (facts.isRejoinUnfinished === true && isServerHealed(facts)) deleteFile(rejoinMarkFile);
+  if (facts.isHandingOver === true && hasHandoverEnded(facts)) deleteFile(handoverMarkFile);
+}
+
 /** Returns the function that follows each look of the watch, with the site's lock. */
 export function createRepairer(site: Site): (facts: Facts) => Promise<void> {
   let pace: RepairPace = { last: readRepairAttempt() };
-  return async (facts) => {
-    if (facts.isRejoinUnfinished === true && isServerHealed(facts)) deleteFile(rejoinMarkFile);
-    if (mayHaveOrphans(facts)) await killSiteOrphans(site);
-    const { due, ...next } = paceRepair(pace, facts, monotonicMs());
+  const keep = (next: RepairPace): void => {
     if (next.last !== pace.last) writePublicFile(attemptFile, `${JSON.stringify(next.last ?? null)}\n`);
     pace = next;
-    if (due === 'restart') await restartServer(site, facts);
-    else if (due === 'rejoin') await startRejoin(site);
+  };
+  return async (facts) => {
+    deleteObsoleteMarks(facts);
+    if (mayHaveOrphans(facts)) await killSiteOrphans(site);
+    const { due, ...next } = paceRepair(pace, facts, monotonicMs());
+    keep(next);
+    if (due === 'rejoin') await startRejoin(site);
+    if (due !== 'restart') return;
+    await restartServer(site, facts);
+    // That was no crash, so it must not delay the restart after a real one.
+    if (facts.isHandingOver === true) keep({});
   };
 }
 
-async function restartServer(site: Site, { startsAs }: Facts): Promise<void> {
-  site.log(['WARNING', `The local database has crashed: starting it again as a ${startsAs}`]);
+async function restartServer(site: Site, { startsAs, isHandingOver = false }: Facts): Promise<void> {
+  site.log([
+    'WARNING',
+    isHandingOver
+      ? 'A switchover has stopped the local database, and promoted no site: starting it again'
+      : `The local database has crashed: starting it again as a ${startsAs}`,
+  ]);
   await takeStep({ do: 'start server' }, site);
-  if (startsAs === 'primary') recordSiteEvent(site, { kind: 'restart', cause: 'PostgreSQL has crashed' });
+  const cause = isHandingOver ? 'a switchover has died' : 'PostgreSQL has crashed';
+  if (startsAs === 'primary') recordSiteEvent(site, { kind: 'restart', cause });
   wakeWatch();
 }
 

@@ -142,6 +142,8 @@ export type Facts = {
   readonly staysStopped?: boolean;
   readonly isRewindInterrupted?: boolean;
   readonly isRejoinUnfinished?: boolean;
+  /** Set if a switchover has stopped this primary, and no site has been seen as the primary since. */
+  readonly isHandingOver?: boolean;
   /** Undefined if nothing tests the storage, as in a region. `limitSeconds`: `failover.storage_timeout`. */
   readonly storage?: (StorageCondition & { readonly limitSeconds: number }) | undefined;
   /** Whether the other site's primary has no lease, and nothing suggests that it still admits clients. */

@@ -56,7 +56,10 @@ function mayHoldLease(last: LookResult | undefined): boolean {
 function isServerInTrouble(last: LookResult | undefined): boolean {
   return (
     last !== undefined &&
-    (last.facts.server === 'hung' || last.facts.hasCrashed === true || isStorageStalled(last.facts))
+    (last.facts.server === 'hung' ||
+      last.facts.hasCrashed === true ||
+      last.facts.isHandingOver === true ||
+      isStorageStalled(last.facts))
   );
 }
 

@@ -13,6 +13,8 @@ import { describeReplay, runOn, throwIfFailed, waitUntil } from '../region.ts';
 import { watchElection, type Choice } from './choice.ts';
 import { failIf, type ReachedRegion } from './plan.ts';
 import { surveyRegion } from './survey.ts';
+import { getCurrentChange } from '../../lib/changes/current.ts';
+import { forgetMarkArgv, recordMarkArgv, type Mark } from '../../lib/pacemaker/marks.ts';
 
 const banId = 'cfha-start';
 const banMs = 600_000;
@@ -22,6 +24,8 @@ export async function startPrimary(region: ReachedRegion, { proven, forced }: Ch
   const { view, on } = await surveyRegion(region);
   failIf(view.maintenance, 'the region is paused, so Pacemaker starts nothing. Run cfha resume');
   failIf(region.stopping?.() === true, 'interrupted before the start of PostgreSQL');
+  const marks: readonly Mark[] = [{ kind: banId }, { kind: 'cfha-accept-loss', nodes: forced }];
+  await runEach(region, on, listRecordArgvs(marks, on));
   try {
     if (proven !== undefined) await runOn(region, on, banOthersArgv(view, proven));
     for (const one of forced) await runOn(region, on, acceptedLossArgv(view, one, 'all'));
@@ -34,8 +38,18 @@ export async function startPrimary(region: ReachedRegion, { proven, forced }: Ch
   } finally {
     await withdrawChoice(region, view);
   }
-  await runOn(region, on, deleteStopRecordArgv(view));
+  await runEach(region, on, [...marks.map(({ kind }) => forgetMarkArgv({ kind, on })), deleteStopRecordArgv(view)]);
   region.report('  the region has a primary again');
+}
+
+/** The change has a holder on that node for as long as this command lives. */
+function listRecordArgvs(marks: readonly Mark[], on: string): readonly Argv[] {
+  const owner = getCurrentChange()?.id;
+  return owner === undefined ? [] : marks.map((mark) => recordMarkArgv({ ...mark, on, owner }));
+}
+
+async function runEach(region: ReachedRegion, on: string, argvs: readonly Argv[]): Promise<void> {
+  for (const argv of argvs) await runOn(region, on, argv);
 }
 
 const awaitedState = 'a node is the primary, and has the virtual IP';

@@ -9,13 +9,16 @@ import { runOn, scriptArgv, type ProcedureHosts } from '../region.ts';
 const logFile = '/var/log/cfha/update.log';
 
 // The command writes to the file and not to the connection, so a lost connection does not end it between two packages.
+// $3 is the file by which the watcher may put the node back into service: not before the command has succeeded.
 const loggedScript = `mkdir -p "\${1%/*}"
 (umask 077; date -u '+== cfha update, %F %T UTC' >>"$1")
 size=$(wc -c <"$1")
+[ -z "$3" ] || rm -f "$3"
 sh -ec "$2" >>"$1" 2>&1 &
 pid=$!
 tail --bytes=+$((size + 1)) --follow --sleep-interval=0.2 --pid=$pid "$1" >&2 &
 wait $pid && code=0 || code=$?
+[ -z "$3" ] || [ "$code" != 0 ] || : >"$3"
 wait
 exit "$code"`;
 
@@ -42,7 +45,7 @@ export function describePackageChanges(listBefore: string, listAfter: string): r
 
 export async function runUpdateCommand(
   region: ProcedureHosts,
-  { node, command }: Readonly<Record<'node' | 'command', string>>,
+  { node, command, mark = '' }: Readonly<{ node: string; command: string; mark?: string | undefined }>,
   log = logFile,
 ): Promise<void> {
   const listPackages = () => runOn(region, node, scriptArgv(listPackagesScript));
@@ -56,7 +59,7 @@ export async function runUpdateCommand(
     for (const line of lines.map((one) => one.trimEnd().split('\r').at(-1) ?? ''))
       if (line !== '') region.report(`  | ${maskSecretForms(line)}`);
   };
-  const argv = scriptArgv(loggedScript, log, command);
+  const argv = scriptArgv(loggedScript, log, command, mark);
   const result = await region.hosts.run(node, { argv, onErrorOutput, timeoutMs: maxProgramHours * 3_600_000 });
   onErrorOutput('\n');
   if (result.code !== 0)

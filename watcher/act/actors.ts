@@ -16,6 +16,9 @@ import { createCheckpointTask } from './takeover/checkpoint-task.ts';
 import { createCountersTask } from './takeover/counters-task.ts';
 import { createWarmingTask } from './takeover/warming-task.ts';
 import { createUnsentWalTask } from './unsent-wal/task.ts';
+import { createMarksTask } from './leftovers/marks-task.ts';
+import { createShutdownTask } from './shutdown-task.ts';
+import { createSubscriptionsTask } from './subscriptions-task.ts';
 
 export type ActorOptions = {
   /** True if the watcher neither kills a server nor skips a fencing's delay. */
@@ -33,11 +36,14 @@ export function createActors(
   { reportOnly, keepConnections, warmStandby = false }: ActorOptions,
 ): readonly DeclaredActor[] {
   return [
+    register(createMarksTask(readRegion), 'undo_dead_command'),
+    createShutdownTask(),
     register(createReadersTask(readRegion), 'move_readers'),
     register(createReturnTask(), 'return_to_preferred'),
     register(fitnessMarker, 'prefer_fit_standby'),
     register(createUnsentWalTask(), 'fetch_unsent_wal'),
     ...createRecordTasks(),
+    register(createSubscriptionsTask(monotonicMs), 'protect_subscriptions'),
     register(createBackupTask(), 'start_backup'),
     register(createCheckpointTask(), 'finish_checkpoint'),
     register(createCountersTask(readRegion), 'restore_counters'),

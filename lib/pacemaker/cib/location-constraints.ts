@@ -7,6 +7,8 @@ import { parseRole, parseScore } from './values.ts';
 export type Constraint = {
   readonly id: string;
   readonly node: string | undefined;
+  /** Set if the constraint applies to all nodes but `node`. */
+  readonly sparesNode?: true;
   /** True if a negative score keeps the resource or its promotion away from a node; false for a preference. */
   readonly avoids: boolean;
   /** Set if the constraint avoids the node by a finite score, which other scores may outweigh. */
@@ -28,7 +30,8 @@ export function listLocationConstraints(
     const named = descendants(one, 'expression').find((test) => test.attributes['attribute'] === '#uname');
     const { id = '', node = named?.attributes['value'] } = one.attributes;
     if (hasExpired(one, now)) return { id, node, avoids: false, bans: false };
-    return { id, node, ...readAvoidance(one), bans: isBanForAllRoles(one) };
+    const sparesNode = named?.attributes['operation'] === 'ne' || undefined;
+    return { id, node, ...(sparesNode && { sparesNode }), ...readAvoidance(one), bans: isBanForAllRoles(one) };
   });
 }
 

@@ -12,7 +12,21 @@ export type Repair = 'restart' | 'rejoin';
 export function findRepair(facts: Facts): Repair | undefined {
   if (facts.isPaused === true || isStorageStalled(facts) || facts.startsAs === 'nothing') return undefined;
   if (needsRejoin(facts)) return 'rejoin';
-  return facts.staysStopped !== true && mayRestart(facts) ? 'restart' : undefined;
+  return isHandoverOpen(facts) || (facts.staysStopped !== true && mayRestart(facts)) ? 'restart' : undefined;
+}
+
+/**
+ * The command that would promote the other site, or start this one again, may have died with its host. Only witnesses
+ * can prove that it has ordered no promotion.
+ */
+function isHandoverOpen(facts: Facts): boolean {
+  const { isHandingOver, server, reports } = facts;
+  if (isHandingOver !== true || server !== 'stopped' || reports === undefined) return false;
+  return !hasHandoverEnded(facts) && mayRestartAsPrimary(facts);
+}
+
+export function hasHandoverEnded({ server, other, streams }: Facts): boolean {
+  return server === 'primary' || streams || answersAsPrimary(other);
 }
 
 function mayRestart(facts: Facts): boolean {
@@ -85,8 +99,15 @@ export function paceRepair(before: RepairPace, facts: Facts, nowMs: number): Rep
   return isDue ? { due: repair, last: { repair, count: count + 1, atMs: nowMs } } : { needed, last: before.last };
 }
 
-const selectPatienceMs = ({ server, region }: Facts): number =>
-  server === 'stopped' && region === undefined ? 0 : patienceMs;
+/** A living switchover gets its epoch, or starts this site again, within this time. */
+const switchoverMs = 50_000;
+/** The other site may only be slow to answer. */
+const silenceMs = 5000;
+
+function selectPatienceMs(facts: Facts): number {
+  if (isHandoverOpen(facts)) return facts.other.answers ? switchoverMs : silenceMs;
+  return facts.server === 'stopped' && facts.region === undefined ? 0 : patienceMs;
+}
 
 function continueNeed({ needed }: RepairPace, fresh: NonNullable<RepairPace['needed']>): typeof fresh {
   return needed?.repair === fresh.repair && needed.walEnd === fresh.walEnd ? needed : fresh;

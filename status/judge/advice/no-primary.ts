@@ -1,5 +1,6 @@
 // What to do while there is no primary. Pure.
 import {
+  findNode,
   getAttribute,
   getNodeName,
   type FailoverObjection,
@@ -20,12 +21,34 @@ export function findRemedyWithoutPrimary(view: View, facts: StepFacts): Remedy |
   if (standbys.length === 0) return undefined;
   const ofPair = findStandbySiteObjection(view);
   if (ofPair !== undefined) return act(`${ofPair.says}: ${ofPair.todo}`);
-  const candidate = standbys.find((node) => isRecordedEligible(view, node));
-  if (candidate === undefined) return adviseOnOutdatedStandbys(view, standbys);
+  const eligible = standbys.filter((node) => isRecordedEligible(view, node));
+  const candidate = eligible.find((node) => findBanObjection(view, node) === undefined);
+  if (candidate === undefined) {
+    const ban = findBanObjection(view, eligible[0]);
+    return ban === undefined ? adviseOnOutdatedStandbys(view, standbys) : act(`${ban.says}: ${ban.todo}`);
+  }
   return adviseOnStep(
     facts,
     { key: 'election', step: 'the election', limitSeconds: 60 },
     `cfha failover --to ${candidate.name}, which promotes it or names the obstacle`,
+  );
+}
+
+/** Returns the constraint that forbids the promotion of a node; undefined if none does. */
+export function findBanObjection(view: View, node: NodeView | undefined): FailoverObjection | undefined {
+  const ban = view.bans.find(
+    (one) =>
+      one.avoids &&
+      one.isAdvisory !== true &&
+      one.node !== undefined &&
+      (findNode(view, one.node) === node) !== (one.sparesNode === true),
+  );
+  return (
+    node &&
+    ban && {
+      says: `the constraint ${ban.id} forbids the promotion of ${node.name}`,
+      todo: `pcs constraint delete ${ban.id}`,
+    }
   );
 }
 

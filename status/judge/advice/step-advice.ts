@@ -18,14 +18,14 @@ export function adviseOnOperation({ name, pendingOperation: operation = '' }: No
 }
 
 /**
- * A command of cfha removes its constraint when it ends. The constraint expires after ten minutes, but stays in the
- * CIB.
+ * A command of cfha removes its constraint when it ends, and a watcher if the command dies. Without a watcher the
+ * constraint expires after ten minutes, but stays in the CIB.
  */
 export function adviseOnOwnConstraint(id: string, facts: StepFacts): Remedy {
   if (parseNodeChangeId(id) !== undefined) return act(nodeChangeAdvice);
   return adviseOnStep(
     facts,
-    { key: `constraint ${id}`, step: `the command that has set ${id}`, limitSeconds: 600 },
+    { key: `constraint ${id}`, step: `the command that has set ${id}`, limitSeconds: 120 },
     `pcs constraint delete ${id}`,
   );
 }

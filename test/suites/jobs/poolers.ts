@@ -72,7 +72,7 @@ async function switchBehindPooler(stage: Stage, start: (argv: readonly string[])
   await untilAllWrite();
   for (let n = 0; n < 10; n++) {
     const output = await stage.must(await untilPrimary(stage), ['cfha', 'switchover', '--yes']);
-    expect(/write a checkpoint[^]*pause the poolers/.test(output), output);
+    expect(/writes a checkpoint[^]*pause the poolers/.test(output), output);
     await untilAllWrite();
   }
   stage.say(`     10 switchovers, no failed transaction; seconds without a commit: ${await sql(gapsSql)} (goal 3)`);

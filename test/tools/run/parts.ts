@@ -143,6 +143,9 @@ export const parts: readonly Part[] = [
   suite('defaults', 'a new region is synchronous, encrypted, fenced and backed up; a running one stays as it is', {
     testbed: 'own',
   }),
+  suite('stress', 'commands that die at each step, slow recoveries and devices, and the limits of mode sync', {
+    testbed: 'own',
+  }),
   suite('devices', 'fencing by IPMI, outlets and libvirt: the manual’s examples, and devices that are wrong or slow', {
     testbed: 'own',
   }),

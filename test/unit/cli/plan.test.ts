@@ -9,11 +9,14 @@ import { attributes } from '../../../meta/attributes.ts';
 import { aView, primary, standby } from '../roles/pretend-view.ts';
 
 const cib = readFileSync(new URL('../../recordings/cibadmin/2.1.5/region.xml', import.meta.url), 'utf8');
-const exec = jest.fn<Exec>(({ argv }) =>
-  Promise.resolve(
-    argv.join(' ') === 'cibadmin --query' ? { code: 0, stdout: cib, stderr: '' } : { code: 1, stdout: '', stderr: '' },
-  ),
-);
+const answers = new Map([
+  ['cibadmin --query', cib],
+  ['crm_node --name', 'db2'],
+]);
+const exec = jest.fn<Exec>(({ argv }) => {
+  const stdout = answers.get(argv.join(' '));
+  return Promise.resolve({ code: stdout === undefined ? 1 : 0, stdout: stdout ?? '', stderr: '' });
+});
 const parseRegionView = jest.fn<typeof regionView.parseRegionView>();
 jest.unstable_mockModule('../../../lib/host/processes/spawn.ts', () => ({ ...spawn, createSpawnExec: () => exec }));
 jest.unstable_mockModule('../../../lib/pacemaker/cib/region-view.ts', () => ({ ...regionView, parseRegionView }));
@@ -94,7 +97,9 @@ async function run(line: string, changes: Changes) {
 }
 
 it('each command that changes a running region has a call here', () => {
-  const declared = program.subcommands.filter(({ exitCodes }) => exitCodes === regionChange.exitCodes);
+  const declared = program.subcommands.filter(({ exitCodes }) =>
+    Object.entries(regionChange.exitCodes).every((one) => Object.entries(exitCodes).join().includes(one.join())),
+  );
   expect(new Set(calls.map(([line]) => line.split(' ')[0]))).toEqual(new Set(declared.map(({ word }) => word)));
 });
 
@@ -102,7 +107,7 @@ it.each(calls)('cfha %s --plan prints the plan, asks nothing and writes nothing'
   expect(await run(`${line} --plan`, changes)).toEqual({
     code: 0,
     printed: expect.stringMatching(
-      /^1\. [^]*\nClients wait: .*\n(Warning: the transactions .*\n)?(.*needs --accept-loss\n)?$/,
+      /^1\. [^]*\nClients wait: .*\n(Warning: the transactions .*\nWarning: no watcher .*\n)?(.*needs --accept-loss\n)?$/,
     ),
     writes: [],
   });

@@ -17,7 +17,7 @@ const rejoin = rejoinNode({ name: 'db2', way: 'clone', until: new Date() });
 
 it.each<[string, RegionCommand, View, readonly string[]]>([
   ['restart', restartPostgres('db2', 7), region, ['request']],
-  ['standby', putIntoStandby('db1'), region, ['standby']],
+  ['standby', putIntoStandby('db1'), region, ['standby', 'unstandby']],
   ['unstandby', endStandby('db2'), failedEarlier, ['unstandby']],
   ['failover', promoteWithoutPrimary('db2', 'all'), withNode(region, standby('db1')), ['accept', 'forget']],
   ['cleanup', clearRecordedFailures('db2'), failedEarlier, ['cleanup']],

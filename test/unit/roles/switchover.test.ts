@@ -88,7 +88,7 @@ describe('cfha switchover', () => {
   it('claims no proof where there is none', () => {
     const unproven = withNode(switched(), standby('db1'));
     const { end } = play(verb, aView(), { act: () => unproven });
-    expect(end).toMatchObject({ code: 0, record: { proven: false } });
+    expect(end).toMatchObject({ code: 3, record: { proven: false } });
   });
 
   it('is cancelled when the promotion fails: the old primary continues, the constraint is gone', () => {
@@ -142,7 +142,7 @@ describe('cfha switchover with three nodes', () => {
   });
 
   it.each([
-    ['db3', 0],
+    ['db3', 3],
     ['db2', 1],
   ])('removes both constraints as soon as %s is promoted', (winner, code) => {
     const nodes = ['db1', 'db2', 'db3'].map((name) => (name === winner ? primary : standby)(name));

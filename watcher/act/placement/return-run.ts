@@ -18,7 +18,7 @@ import { readMeasurements } from '../../../status/collect/measurements.ts';
 import { buildRefusal, buildRunStep, type RegionCommand } from '../../../roles/region-command.ts';
 import { countReturns, returnCountAttribute } from '../../../status/facts/topics/placement.ts';
 import { readRegionStatus } from '../../../status/read.ts';
-import { findShutdownBlockers } from '../../../roles/switchover/command.ts';
+import { findShutdownBlockers } from '../../../roles/switchover/shutdown-blockers.ts';
 import { captureLastMessage } from '../../../roles/switchover/scheduled-run.ts';
 import { createSwitchoverCommand } from '../../../roles/switchover/switchover.ts';
 import { findUnloggedLoss } from '../../../roles/switchover/unlogged-query.ts';

@@ -7,6 +7,7 @@ import { expect } from '../../../harness/waiting.ts';
 import { ask } from '../bootstrap/stage.ts';
 import type { Case } from '../cases.ts';
 import { log, openSession, untilSucceeds, withConfig } from './words.ts';
+import { dyingSwitchover } from './deaths.ts';
 
 const unattended = { level: 'full', lossless: true, manualSteps: '' } as const;
 /** The lease of 8 s is for a busy machine. */
@@ -135,4 +136,5 @@ export const servingCases: readonly Case[] = [
   noLease,
   removedFromPrimary,
   hungStorage,
+  dyingSwitchover,
 ];

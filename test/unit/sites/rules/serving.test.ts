@@ -136,3 +136,24 @@ it('every timing allows a round trip of 200 ms', () => {
         Math.min(...Object.values(calculateLongestRoundTrips({ failover: { interval, failures } }))),
       ).toBeGreaterThan(200);
 });
+
+describe('a primary that a switchover has stopped', () => {
+  const stopped: Facts = { ...aPrimary, server: 'stopped', gate: 'closed', isHandingOver: true };
+
+  it.each([
+    ['starts soon if the other site is lost', { other: silent }, 5000],
+    ['leaves a living switchover its time', {}, 50_000],
+  ] satisfies Rows<number>)('%s', (_, change, ms) => {
+    const first = paceRepair({}, { ...stopped, ...change }, 0);
+    expect([ms - 1, ms].map((now) => paceRepair(first, { ...stopped, ...change }, now).due)).toEqual([
+      undefined,
+      'restart',
+    ]);
+  });
+
+  it.each<[string, Partial<Facts>]>([
+    ['the other site has got its epoch', { ...replaced, other: silent }],
+    ['no witness could rule a promotion out', { reports: undefined }],
+    ['the pair is paused', { isPaused: true }],
+  ])('stays stopped if %s', (_, change) => expect(findRepair({ ...stopped, ...change })).toBeUndefined());
+});

@@ -1,0 +1,20 @@
+// Prepares the primary's shutdown for a command on another node, which has no superuser's login here.
+import { getOwn } from '../../lib/own-property.ts';
+import { findNode } from '../../lib/pacemaker/cib/region-view.ts';
+import { writeOwnCheckpoint } from '../../roles/change/checkpoint.ts';
+import { findShutdownBlockers } from '../../roles/switchover/shutdown-blockers.ts';
+import { shutdownRequestAttribute, shutdownTopic, type ShutdownAnswer } from '../../status/facts/topics/shutdown.ts';
+import type { DeclaredActor } from '../actor.ts';
+import type { MeasureContext } from '../measurer.ts';
+
+export function createShutdownTask(): DeclaredActor {
+  let answer: ShutdownAnswer | undefined;
+  const act = async ({ view, node, exec, signal }: MeasureContext): Promise<ShutdownAnswer | undefined> => {
+    const id = getOwn(findNode(view, node)?.attributes, shutdownRequestAttribute.name);
+    if (id === undefined) return undefined;
+    if (answer?.id === id) return answer;
+    const failure = await writeOwnCheckpoint(view, { exec, stopping: () => signal.aborted });
+    return (answer = { id, failure, blockers: await findShutdownBlockers(view, exec) });
+  };
+  return { topic: shutdownTopic, intervalMs: 0, limitMs: 86_400_000, act, actions: ['prepare_shutdown'] };
+}
