@@ -33,7 +33,6 @@ export const gentleSettings = {
   lock_timeout: '100ms',
   // A commit that waits for a standby keeps its locks.
   synchronous_commit: 'off',
-  client_min_messages: 'error',
   exit_on_error: 'off',
 };
 

@@ -3,10 +3,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readBoolean, readCount, requireRow } from '../client/row.ts';
 import { openSession, type ConnectionTarget, type Session } from '../client/session.ts';
+import { waitAtMost } from '../../host/clock.ts';
 
 export const counterApplication = 'cfha counters';
 
 const checkMs = 200;
+const lastWordsMs = 1000;
 
 // DROP DATABASE, a rename and a copy wait for no lock of the session. They lock the database, and fail unless its
 // sessions end within 5 s.
@@ -30,18 +32,22 @@ export async function withYieldingSession<T>(
   work: (session: Session) => Promise<T>,
 ): Promise<T> {
   const session = await openSession(target);
+  let ended: Promise<unknown> = Promise.resolve();
   try {
     const pid = readCount(requireRow((await session.query('select pg_backend_pid() as pid'))[0]), 'pid');
     const result = work(session);
-    const ended = Promise.allSettled([result]);
+    const settled = Promise.allSettled([result]);
+    ended = settled;
     for (;;) {
-      const [outcome] = await Promise.race([ended, sleep(checkMs, [undefined])]);
+      const [outcome] = await Promise.race([settled, sleep(checkMs, [undefined])]);
       if (outcome?.status === 'fulfilled') return outcome.value;
       if (outcome !== undefined || signal.aborted || (await isInTheWay(guard, pid))) break;
     }
     await guard.query(endSql, [pid]);
     return await result;
   } finally {
+    // If the guard has failed first, the server's last warning to this session may still be under way.
+    await waitAtMost(lastWordsMs, ended);
     session.end();
   }
 }
