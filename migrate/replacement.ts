@@ -154,10 +154,12 @@ function listStepArgvs(
   resource: string,
   files: AdoptionCibFiles | undefined,
 ): readonly (Argv | undefined)[] {
-  const [since, deletion] = [timeOfDayMs(), deletePropertyArgv('maintenance-mode')];
+  // The deletion takes the option from any set, and fails if two have it.
+  const ending = [endPauseArgv, deletePropertyArgv('maintenance-mode')];
+  const since = timeOfDayMs();
   if (step.do === 'maintenance on')
-    return [pauseArgv({ since, until: since + pauseMs, by: describeCaller(), why: 'cfha migrate' }), deletion];
-  return step.do === 'maintenance off' ? [deletion, endPauseArgv] : [stepArgv(step, resource, files)];
+    return [...ending, pauseArgv({ since, until: since + pauseMs, by: describeCaller(), why: 'cfha migrate' })];
+  return step.do === 'maintenance off' ? ending : [stepArgv(step, resource, files)];
 }
 
 function stepArgv(step: MigrationStep, resource: string, files: AdoptionCibFiles | undefined): Argv | undefined {
