@@ -76,6 +76,29 @@ async function joinBeforeFencingEnds(stage: Stage): Promise<void> {
   });
 }
 
+/** In mode sync the crash moves the primary, so the verdict must reach the other node. */
+async function blameOnNextPrimary(stage: Stage): Promise<void> {
+  const { primary, standby } = await findRoles(stage);
+  const define = (body: string) =>
+    `create or replace function linger(n int) returns int immutable language plpgsql as 'begin ${body} return n; end';`;
+  const table = 'create table slow as select generate_series(1, 10000) n; create index on slow (linger(n));';
+  await sql(stage, primary, define('') + table + define('perform pg_sleep(600);'));
+  await stage.must(primary, ['cfha', 'switchover', '--yes']);
+  const findLingering = async (node: string) =>
+    (
+      await sql(
+        stage,
+        node,
+        "select pid from pg_stat_activity where wait_event = 'PgSleep' and application_name ~ 'cfha'",
+      )
+    ).trim();
+  const pid = await waitUntil('the statement', async () => (await findLingering(standby)) || undefined, 90);
+  await stage.must(standby, ['kill', '-KILL', pid]);
+  const isSkipped = async () => (await stage.on(primary, ['cfha', 'status'])).stdout.includes('TABLE_SKIPPED');
+  await waitUntil('the warning', isSkipped, 120);
+  assert.equal(await findLingering(primary), '');
+}
+
 export const crashCases: readonly RegionCase[] = [
   {
     name: 'a backend without memory stops neither Pacemaker nor the node',
@@ -86,6 +109,12 @@ export const crashCases: readonly RegionCase[] = [
     name: 'a switchover on the standby waits for the slow checkpoint of the primary',
     level: 'full',
     play: switchOverFromStandby,
+  },
+  {
+    name: 'a table whose statement has crashed the primary is not tried on the next one',
+    level: 'full',
+    ends: 'otherwise',
+    play: blameOnNextPrimary,
   },
   {
     name: 'a node that joins before its fence device has confirmed the reboot returns by itself',
