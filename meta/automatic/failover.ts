@@ -134,7 +134,7 @@ export const failoverActions = {
     does: 'removes a second copy of a virtual IP, and announces the true one',
     page: 'concepts/virtual-ip.md',
     trigger: 'this node has an address that Pacemaker runs on another',
-    guard: 'two fresh readings; no move or pause; no `lvs_support`; no other address would go too',
+    guard: 'two fresh readings; no move or pause; not on `lo`; no `lvs_support`; no other address would go too',
     uses: { sessions: 0, time: '8 s for each program' },
     remembers: 'nothing: a copy is removed as often as it appears',
     record: 'journal',

@@ -7,6 +7,13 @@ export function isOwnAddress(address: string): boolean {
   return Object.values(networkInterfaces()).some((list) => list?.some((one) => isSameAddress(one.address, address)));
 }
 
+/** Returns the devices that have the address, except the loopback device. */
+export function listDevicesWith(address: string): readonly string[] {
+  return Object.entries(networkInterfaces())
+    .filter(([, list = []]) => list.some((one) => !one.internal && isSameAddress(one.address, address)))
+    .map(([label]) => label.replace(/:.*/, ''));
+}
+
 /** Returns each address with its prefix, such as `10.1.2.3/24`. */
 export function listOwnNetworks(): readonly string[] {
   return Object.values(networkInterfaces()).flatMap((list = []) => list.flatMap(({ cidr }) => cidr ?? []));

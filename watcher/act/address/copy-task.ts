@@ -10,7 +10,14 @@ import type { MeasureContext } from '../../measurer.ts';
 import { runProgram, writeAttribute } from '../../../roles/change/programs.ts';
 import type { WatcherContext } from '../../region.ts';
 import { findOtherHolder, findSettledHolder, listRegionAddresses } from './addresses.ts';
-import { announceAddress, closeConnections, findDevice, protectOtherAddresses, removeAddress } from './devices.ts';
+import {
+  announceAddress,
+  closeConnections,
+  findDevice,
+  hasCopyOf,
+  protectOtherAddresses,
+  removeAddress,
+} from './devices.ts';
 
 type ReadRegion = WatcherContext['readRegion'];
 type Step = (context: MeasureContext) => Promise<void>;
@@ -55,8 +62,8 @@ function createRemover(readRegion: ReadRegion): Step {
   return async (context) => {
     const { view, node, exec } = context;
     for (const { address } of listRegionAddresses(context)) {
-      if (isOwnAddress(address)) await inspect(address, context);
-      if (!copies.has(address) || isOwnAddress(address)) continue;
+      if (hasCopyOf(address)) await inspect(address, context);
+      if (!copies.has(address) || hasCopyOf(address)) continue;
       await writeAttribute({ ...removalAttribute, node, value: String(timeOfDayMs()) }, exec);
       removedMs = monotonicMs();
       copies.delete(address);

@@ -2,7 +2,6 @@
 import { monotonicMs } from '../../../lib/host/clock.ts';
 import { readText } from '../../../lib/host/files/disk.ts';
 import { isInNetwork } from '../../../lib/host/network/address.ts';
-import { isOwnAddress } from '../../../lib/host/network/own-addresses.ts';
 import { sumFailCounts } from '../../../lib/pacemaker/cib/operations.ts';
 import { findNode } from '../../../lib/pacemaker/cib/region-view.ts';
 import { parseCorosyncConf } from '../../../lib/pacemaker/corosync/conf.ts';
@@ -14,7 +13,7 @@ import { isTurnedOff } from '../../../meta/automatic/turn-off.ts';
 import { findMainAddress, findOtherHolder, isAddressManaged, listRegionAddresses } from './addresses.ts';
 import { createAnswerer, readQuestion, writeQuestion } from './cut-inquiry.ts';
 import { createNetworkWatch, examineNetwork, listen, type NetworkWatch } from './cut-primary.ts';
-import { findDevice } from './devices.ts';
+import { findDevice, hasCopyOf } from './devices.ts';
 
 type Context = MeasureContext & WatcherContext;
 
@@ -42,7 +41,7 @@ async function clearAddressFailures({ readRegion, exec, log }: Context): Promise
   for (const vip of failed.filter(({ address }) => findDevice(address) !== undefined)) {
     // IPaddr2 leaves its address on a device that is down. If a probe found that copy, Pacemaker would restart the true
     // address.
-    const hasCopy = isOwnAddress(vip.address) && findOtherHolder(region, vip.address) !== undefined;
+    const hasCopy = hasCopyOf(vip.address) && findOtherHolder(region, vip.address) !== undefined;
     if (hasCopy || !isAddressManaged(region, vip)) return false;
     log(`the network of ${vip.address} is back; clearing the failures of ${vip.id}`);
     await runProgram(['crm_resource', '--cleanup', `--resource=${vip.id}`, `--node=${region.node}`], exec);

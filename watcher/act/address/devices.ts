@@ -11,6 +11,7 @@ import {
   isSameAddress,
   parseAddressRange,
 } from '../../../lib/host/network/address.ts';
+import { listDevicesWith } from '../../../lib/host/network/own-addresses.ts';
 import { OperationalError, type Argv, type Exec } from '../../../lib/host/processes/exec.ts';
 import { parseJson } from '../../../lib/json.ts';
 import { watcherName } from '../../../meta/watcher.ts';
@@ -99,9 +100,13 @@ export async function protectOtherAddresses(address: string, exec: Exec): Promis
   }
 }
 
-/** Removes the address from every device, whatever its prefix. */
-export function removeAddress(address: string, exec: Exec): Promise<void> {
-  return runNetworkProgram(['ip', 'address', 'flush', 'to', findEnclosingNetwork(address)], exec);
+/** A load balancer with direct routing needs the address on the loopback device of each node, so that is no copy. */
+export const hasCopyOf = (address: string): boolean => listDevicesWith(address).length > 0;
+
+/** Removes the address, whatever its prefix, from every device but the loopback device. */
+export async function removeAddress(address: string, exec: Exec): Promise<void> {
+  for (const device of listDevicesWith(address))
+    await runNetworkProgram(['ip', 'address', 'flush', 'dev', device, 'to', findEnclosingNetwork(address)], exec);
 }
 
 /**

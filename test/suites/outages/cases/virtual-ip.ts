@@ -48,7 +48,7 @@ const setCarrier = ({ testbed }: Stage, node: string, state: 'up' | 'down') =>
   must('ip', ['-n', testbed.layout.netns('switch'), 'link', 'set', node, state]);
 
 const hasAddress = async (stage: Stage, node: string, address: string): Promise<boolean> =>
-  (await shell(stage, node, `ip -o address show to ${address}`)) !== '';
+  (await shell(stage, node, `ip -o address show dev eth0 to ${address}`)) !== '';
 
 async function untilReplaced({ stage, standby }: Scene): Promise<void> {
   await until(`${standby} has the address`, () => hasAddress(stage, standby, vipAddress), 60);
@@ -78,6 +78,8 @@ async function doubleAddresses({ stage, primary, standby }: Scene): Promise<void
   expect(await leadTo(standby), 'the cache of the client is not poisoned');
   await shell(stage, primary, 'cfha resume --yes');
   await until('the copies are gone', async () => (await countOn(standby)) === 0, 40);
+  // This fails if the address has left the loopback device, where a load balancer with direct routing needs it.
+  await shell(stage, standby, `ip address del ${vipAddress}/32 dev lo`);
   await until('the cache leads to the primary', () => leadTo(primary), 30);
   expect((await countOn(primary)) === 2, 'a true address is gone');
 }

@@ -1,14 +1,19 @@
-import { describe, expect, it } from '@jest/globals';
+import os from 'node:os';
+import { describe, expect, it, jest } from '@jest/globals';
 import type { Exec } from '../../../../lib/host/processes/exec.ts';
 import type { View } from '../../../../lib/pacemaker/cib/region-view.ts';
 import { parseCib } from '../../../../lib/pacemaker/cib/sections.ts';
 import { findOtherHolder, listRegionAddresses, type Region } from '../../../../watcher/act/address/addresses.ts';
-import { createCopyTask } from '../../../../watcher/act/address/copy-task.ts';
 import { belongsHere } from '../../../../watcher/act/connections/cluster.ts';
 import { aView, primary, standby } from '../../roles/pretend-view.ts';
 
-/** Every host has this address. */
-const address = '127.0.0.1';
+const address = '192.0.2.1';
+
+const onLoopback = { lo: [{ address, internal: true }] };
+const onBoth = { ...onLoopback, 'eth0:1': [{ address, internal: false }] };
+const networkInterfaces = jest.fn<() => object>(() => onBoth);
+jest.unstable_mockModule('node:os', () => ({ ...os, networkInterfaces }));
+const { createCopyTask } = await import('../../../../watcher/act/address/copy-task.ts');
 
 const pair = (set: string, name: string, value: string) =>
   `<${set}_attributes><nvpair name="${name}" value="${value}"/></${set}_attributes>`;
@@ -76,7 +81,15 @@ describe('a second copy of a virtual IP', () => {
 
   it('is removed at the second look', async () => {
     expect(await listCommands(aRegion(), [aRegion()])).not.toContain('flush');
-    expect(await listCommands(aRegion(), [aRegion(), aRegion()])).toContain('ip address flush to 127.0.0.1/32');
+    const commands = await listCommands(aRegion(), [aRegion(), aRegion()]);
+    expect(commands.match(/ip address flush.*/g)).toEqual(['ip address flush dev eth0 to 192.0.2.1/32']);
+  });
+
+  it('stays on the loopback device, where a load balancer with direct routing needs it', async () => {
+    networkInterfaces.mockReturnValue(onLoopback);
+    const commands = await listCommands(aRegion(), [aRegion(), aRegion()]);
+    networkInterfaces.mockReturnValue(onBoth);
+    expect(commands).toBe('');
   });
 
   it('is not removed because of an old CIB', async () => {
