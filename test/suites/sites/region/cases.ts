@@ -1,6 +1,7 @@
 // A region as a site. Each case has a testbed of its own, and each of its stories has a client that writes through the
 // traffic manager.
 import type { PairStatus } from '../../../../sites/rules/pair-status.ts';
+import type { PairReport } from '../../../../sites/status/pair-report.ts';
 import { built, statusOf, type Pair } from '../../../harness/sites/pair.ts';
 import { isRefused } from '../../../harness/sites/tell.ts';
 import type { Case } from '../../../harness/suite/case.ts';
@@ -31,10 +32,15 @@ function untilServing(pair: Pair, nodes: readonly string[]): Promise<PairStatus[
   return waitUntil(`${nodes.join(' or ')} serves`, findServing, patienceSeconds);
 }
 
+/** While the second site is the primary, the status asks for a failback, and exits with 3. */
 async function untilHealthy(pair: Pair): Promise<void> {
-  const isHealthy = async () => (await pair.on('db2', ['cfha', 'sites', 'status', '--both'])).code === 0;
-  await waitUntil('all hosts report a healthy pair', isHealthy, patienceSeconds);
-  await run(pair, 'db2', 'sites status --both');
+  const isHealthy = ({ code, stdout }: { code: number; stdout: string }) => {
+    if (code !== 3) return code === 0;
+    const { problems } = JSON.parse(stdout) as PairReport;
+    return problems.map((one) => one.code).join() === 'FAILBACK_PENDING';
+  };
+  const ask = () => pair.on('db2', ['cfha', 'sites', 'status', '--both', '--json']);
+  await untilFits('all hosts report a healthy pair', ask, isHealthy);
 }
 
 async function untilRegionHealthy(pair: Pair, node: string): Promise<void> {
