@@ -2,7 +2,7 @@
 // preflight checks. Then print the plan, or bring the nodes into each desired state (goal).
 import { connectHosts, selectConnectionMode, type Connections } from '../lib/host/connections.ts';
 import { openRunLog } from './apply/run-log.ts';
-import { adaptStepsToMove, findMoveProblems, findMoveStage } from './cutover/run.ts';
+import { adaptStepsToMove, findMoveProblems, findMoveStage } from './source/cutover/run.ts';
 import { runPreflightAndGoals, type RunSteps } from './goal-run.ts';
 import type { BootstrapRequest, BootstrapRunContext } from './request.ts';
 import { selectUsableHosts, buildContextFromSurveys, listNodesWithReplacedLast } from './preflight/usable-hosts.ts';

@@ -4,8 +4,7 @@ import { readTextIfSmall } from '../lib/host/files/bounded-read.ts';
 import type { Exec } from '../lib/host/processes/exec.ts';
 import { findPassword } from '../lib/postgres/client/passfile.ts';
 import { readOldServer, type OldServerState } from '../node/follower/old-server.ts';
-import type { FollowerRecord } from '../node/follower/record.ts';
-import { findOwner } from '../node/follower/server.ts';
+import { findOwner, type FollowerRecord } from '../node/follower/record.ts';
 import { canResume, describeStream, judgeStream, type Stream } from '../node/follower/stream.ts';
 
 export type MoveStatus = Readonly<{

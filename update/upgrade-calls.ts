@@ -1,10 +1,10 @@
 // Root's node calls that run the servers of a major upgrade, each confined to the data that it works on.
 import { z } from 'zod';
-import { runSql } from '../bootstrap/files/source/clients.ts';
-import { appendLines, listOriginLines, upgradeOldData } from '../bootstrap/files/source/upgrade.ts';
-import { upgradeSchema } from '../bootstrap/files/source/upgrade/new-server.ts';
-import { listLocatingOptions } from '../bootstrap/files/source/upgrade/old-database.ts';
-import { readOriginLimit } from '../bootstrap/files/source/upgrade/old-server.ts';
+import { runSql } from '../bootstrap/source/copy/clients.ts';
+import { appendLines, listOriginLines, upgradeOldData } from '../bootstrap/source/upgrade/upgrade.ts';
+import { upgradeSchema } from '../bootstrap/source/upgrade/new-server.ts';
+import { listLocatingOptions } from '../bootstrap/source/upgrade/old-database.ts';
+import { readOriginLimit } from '../bootstrap/source/upgrade/old-server.ts';
 import {
   createClient,
   formatOptions,
@@ -12,8 +12,8 @@ import {
   startServer,
   stopServer,
   writeAccessRules,
-} from '../bootstrap/files/source/upgrade/servers.ts';
-import { innerName, withWorkspace, type Workspace } from '../bootstrap/files/source/upgrade/workspace.ts';
+} from '../bootstrap/source/upgrade/servers.ts';
+import { innerName, withWorkspace, type Workspace } from '../bootstrap/source/upgrade/workspace.ts';
 import { movePath } from '../lib/host/files/tree.ts';
 import { defineNodeCall } from '../lib/host/node-calls/call.ts';
 import type { ServerSettings } from '../lib/postgres/second-server/settings.ts';

@@ -1,6 +1,6 @@
 // Runs pg_upgrade on the future primary: on a copy of its data for the dry run, and on its data while the region is
 // stopped. Both take the same way, and every server is confined to the data that it works on (docs/decisions/0036).
-import type { InventoryDepth } from '../bootstrap/files/source/inventory-sql.ts';
+import type { InventoryDepth } from '../bootstrap/source/copy/inventory-sql.ts';
 import { baseBackupOptions, formatTablespaceMapping } from '../lib/postgres/data/base-backup.ts';
 import type { Procedure } from './procedure.ts';
 import {

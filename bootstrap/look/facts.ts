@@ -1,5 +1,5 @@
 // The facts that bootstrap collects about each node: files, units, data directory, PostgreSQL, cluster.
-import type { FollowerFacts } from '../../node/follower/state.ts';
+import type { FollowerFacts } from '../source/follower/state.ts';
 import { isLoopback } from '../../lib/host/network/address.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import type { Cluster } from '../../lib/pacemaker/cib/state.ts';

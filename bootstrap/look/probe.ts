@@ -10,9 +10,9 @@ import { readStarters, starterSchema } from '../../node/facts/starters.ts';
 import { listMovingAddresses } from '../../region/inventory/virtual-ips.ts';
 import type { RegionContext } from '../context.ts';
 import { serviceUser } from '../files/data-directory.ts';
-import { buildUpgradeProbe, findUpgradeObstacle, upgradeProbeSchema } from '../files/source/upgrade/obstacle.ts';
+import { buildUpgradeProbe, findUpgradeObstacle, upgradeProbeSchema } from '../source/upgrade/obstacle.ts';
 import { buildFenceProbe, fenceAnswersSchema, fenceProbeSchema, probeFenceDevices } from './fencing/device-probe.ts';
-import { buildSourceTest, findSourceProblem, sourceTestSchema } from '../files/source/source-problem.ts';
+import { buildSourceTest, findSourceProblem, sourceTestSchema } from '../source/copy/source-problem.ts';
 import { probeVirtualIps, virtualIpFactsSchema } from './virtual-ip-probe.ts';
 
 /**

@@ -12,9 +12,9 @@ import type { BootstrapRunContext } from '../request.ts';
 import { collectArchiveFindings } from '../restore/preflight.ts';
 import { probeChangedDevices } from './changed-devices.ts';
 import { listNewVirtualIps, listVirtualIpFindings } from './findings/network.ts';
-import { listSourceContentFindings, type SourceInspection } from './findings/source/source.ts';
+import { listSourceContentFindings, type SourceInspection } from '../source/findings/source.ts';
 import { isRegionBuilt, isStorageUnmounted, type PreflightInput } from './preflight.ts';
-import { decodeStateFiles } from '../files/source/state-files.ts';
+import { decodeStateFiles } from '../source/copy/state-files.ts';
 import { compareAdoptedSettings, compareSourceSettings } from '../setting-changes/preflight.ts';
 
 /**

@@ -10,7 +10,7 @@ import { readProgramBytes } from '../../lib/host/processes/binary-output.ts';
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { externalTools } from '../../lib/jobs/external-tools.ts';
 import { limits } from '../../lib/limits.ts';
-import { maxStateFileBytes, stateFilePattern, unreadFilePattern } from '../files/source/state-files.ts';
+import { maxStateFileBytes, stateFilePattern, unreadFilePattern } from '../source/copy/state-files.ts';
 
 const backupSchema = z.object({
   tool: z.enum(['cfha', ...externalTools]),

@@ -4,9 +4,9 @@
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { callNode } from '../../lib/host/hosts.ts';
 import type { Facts } from '../look/facts.ts';
-import { measurePlaces } from '../look/source/places.ts';
+import { measurePlaces } from '../source/look/places.ts';
 import type { Message } from '../../region/messages.ts';
-import { listPlaceFindings } from '../preflight/findings/source/placement.ts';
+import { listPlaceFindings } from '../source/findings/placement.ts';
 import { isStorageUnmounted } from '../preflight/preflight.ts';
 import type { Inspector, PlannedRestore } from './inspection.ts';
 import { freeLocationsCall } from '../../node/data/free-location.ts';

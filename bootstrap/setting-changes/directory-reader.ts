@@ -8,9 +8,9 @@ import { defineNodeCall } from '../../lib/host/node-calls/call.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { UnreadableSettings } from '../../lib/postgres/settings/config-files.ts';
 import { quoteConfigValue } from '../../lib/postgres/settings/config-text.ts';
-import { encodedStateFilesSchema, encodeStateFiles, findStateFileLimit } from '../files/source/state-files.ts';
-import { findOldDatabase, upgradeSourceSchema } from '../files/source/upgrade/old-database.ts';
-import { readStoredSettings } from '../look/source/answers.ts';
+import { encodedStateFilesSchema, encodeStateFiles, findStateFileLimit } from '../source/copy/state-files.ts';
+import { findOldDatabase, upgradeSourceSchema } from '../source/upgrade/old-database.ts';
+import { readStoredSettings } from '../source/look/answers.ts';
 
 /** The directories that have state files, besides those of the slots. */
 const stateFolders = ['', 'global', 'pg_twophase', 'pg_logical'];

@@ -8,9 +8,9 @@ import { findLastLine } from '../../lib/host/hosts.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
 import { defineNodeCall } from '../../lib/host/node-calls/call.ts';
 import { OperationalError, type Command, type Exec } from '../../lib/host/processes/exec.ts';
-import type { Client } from '../files/source/clients.ts';
-import { askPsql } from '../look/source/answers.ts';
-import { parseRows } from '../look/source/source-facts.ts';
+import type { Client } from '../source/copy/clients.ts';
+import { askPsql } from '../source/look/answers.ts';
+import { parseRows } from '../source/look/source-facts.ts';
 import { countConnectionsSql, formatServerUseSql, noUse, serverUseSchema } from './server-use.ts';
 import { isAgentFile, type Definitions, type FormerServer, type Values } from './former-server.ts';
 

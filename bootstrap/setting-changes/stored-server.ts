@@ -7,7 +7,7 @@ import { parseServerOptions, readConfigFiles, type Settings } from '../../lib/po
 import { parseConfigText } from '../../lib/postgres/settings/config-text.ts';
 import { recordOf } from '../../lib/record-schema.ts';
 import { chosenSettingsHeading } from '../files/server-settings.ts';
-import type { StateFiles } from '../files/source/state-files.ts';
+import type { StateFiles } from '../source/copy/state-files.ts';
 import type { ServerUse } from './server-use.ts';
 import { isAgentFile, selectValues, type Definitions, type FormerServer, type Values } from './former-server.ts';
 import { listDefaults } from './server-reader.ts';

@@ -1,7 +1,7 @@
 // Reads from the files of a stopped server what it uses of its limits.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import type { Lsn } from '../../lib/postgres/wal/lsn.ts';
-import type { StateFiles } from '../files/source/state-files.ts';
+import type { StateFiles } from '../source/copy/state-files.ts';
 import type { ReplicationSlot, ServerUse } from './server-use.ts';
 
 /**

@@ -4,7 +4,7 @@ import {
   describeInadmissibleLogins,
   findRefusedLogins,
   selectDistinct,
-} from '../../bootstrap/preflight/findings/source/logins.ts';
+} from '../../bootstrap/source/findings/logins.ts';
 import { findValueAt } from '../../lib/config-file/yaml-file.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { isInNetwork } from '../../lib/host/network/address.ts';
@@ -12,7 +12,7 @@ import { findAddressOverlap } from '../../region/access/rule-overlap.ts';
 import { regionFileSchema, type RegionSpec } from '../../region/file/schema.ts';
 import { databaseName, roleName } from '../../region/file/schema/names.ts';
 import { manageiqAnswers, questions, type Answers } from '../answers/questions.ts';
-import type { SourceSurvey } from './survey.ts';
+import type { SourceSurvey } from '../../bootstrap/source/look/survey.ts';
 
 const isRole = (name: string): boolean => roleName.safeParse(name).success;
 const isDatabase = (name: string): boolean => databaseName.safeParse(name).success;

@@ -12,7 +12,7 @@ import {
   sourceQuestions,
   type SourceFlags,
 } from './questions.ts';
-import { surveySource, type SourceServer, type SourceSurvey } from './survey.ts';
+import { surveySource, type SourceServer, type SourceSurvey } from '../../bootstrap/source/look/survey.ts';
 import { isWithoutTls } from '../../lib/postgres/client/failure.ts';
 
 /** `keys`: those below `postgres`. `typedPassword`: one that the server has accepted, and that no file has yet. */

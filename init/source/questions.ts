@@ -3,7 +3,7 @@ import { isAddress } from '../../lib/host/network/address.ts';
 import { supportedVersions } from '../../lib/postgres/versions.ts';
 import { anyRoleName } from '../../region/file/schema/names.ts';
 import type { Choice } from '../answers/choices.ts';
-import type { SourceServer } from './survey.ts';
+import type { SourceServer } from '../../bootstrap/source/look/survey.ts';
 
 export const sourceQuestions = {
   server: {

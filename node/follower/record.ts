@@ -4,7 +4,8 @@
 import { dirname } from 'node:path';
 import { z } from 'zod';
 import { makeDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
-import { OperationalError } from '../../lib/host/processes/exec.ts';
+import { findUser, type User } from '../../lib/host/identity.ts';
+import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { parseJson } from '../../lib/json.ts';
 
 export const followerRecordFile = '/var/lib/cfha/follower.json';
@@ -66,4 +67,10 @@ export function requireFollowerRecord(): FollowerRecord {
 export function saveFollowerRecord(record: FollowerRecord): void {
   makeDirectory(dirname(followerRecordFile), { uid: 0, gid: 0, mode: 0o755 });
   replaceFile(followerRecordFile, `${JSON.stringify(record)}\n`, { uid: 0, gid: 0, mode: 0o600 });
+}
+
+export async function findOwner(exec: Exec, { user }: Follower): Promise<User> {
+  const found = await findUser(user, exec);
+  if (found === undefined) throw new OperationalError(`the user ${user} does not exist`);
+  return found;
 }

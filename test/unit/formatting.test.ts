@@ -27,7 +27,7 @@ it('only tables with one row a line are formatted by hand', () => {
   const paths = productSources.map(({ path }) => path).toSorted();
   expect(paths.filter((path) => readFileSync(join(root, path), 'utf8').includes('prettier-ignore'))).toEqual([
     'agent/table.ts',
-    'bootstrap/preflight/findings/source/move-notes.ts',
+    'bootstrap/source/findings/move-notes.ts',
     'cli/services/node-calls.ts',
     'lib/postgres/packagings.ts',
     'sites/rules/situations.ts',

@@ -1,7 +1,7 @@
 // Runs the scripts of sql.ts in all databases, on the node and as the service user.
 import { z } from 'zod';
-import { listDatabases, runSql, type Client } from '../../bootstrap/files/source/clients.ts';
-import { readPidFile } from '../../bootstrap/files/source/upgrade/old-database.ts';
+import { listDatabases, runSql, type Client } from '../../bootstrap/source/copy/clients.ts';
+import { readPidFile } from '../../bootstrap/source/upgrade/old-database.ts';
 import { defineNodeCall } from '../../lib/host/node-calls/call.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { formatConninfo } from '../../lib/postgres/client/conninfo.ts';

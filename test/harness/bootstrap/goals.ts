@@ -5,7 +5,7 @@ import { callWith } from '../../../lib/host/node-calls/call.ts';
 import type { Command } from '../../../bootstrap/plan/goal.ts';
 import { buildInstanceInitialisedGoal } from '../../../bootstrap/plan/goals/data/first-instance.ts';
 import { startServerArgv } from '../../../bootstrap/plan/goals/data/standby-data.ts';
-import { listSourceContentFindings } from '../../../bootstrap/preflight/findings/source/source.ts';
+import { listSourceContentFindings } from '../../../bootstrap/source/findings/source.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
 import { localExec } from '../../../lib/host/processes/local.ts';
 import { isSentence } from './findings.ts';

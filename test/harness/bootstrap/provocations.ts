@@ -832,7 +832,7 @@ export const ofBackups = [
   'PGBACKREST_LACKS_FEATURE',
 ] as const;
 
-/** Findings about a move: provoked in test/unit/bootstrap/cutover/ and in the suite cutover. */
+/** Findings about a move: provoked in test/unit/bootstrap/source/cutover/ and in the suite cutover. */
 export const ofMoves = ['MOVE_REFUSED', 'SOURCE_SLOTS_UNLIMITED', 'SOURCE_HAS_STANDBYS'] as const;
 
 /** Findings about `--replace`: provoked in replacement.ts. */

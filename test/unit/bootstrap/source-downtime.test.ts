@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import { listDowntimeNotes } from '../../../bootstrap/preflight/findings/source/downtime.ts';
+import { listDowntimeNotes } from '../../../bootstrap/source/findings/downtime.ts';
 import { aFile, aSpec } from './pretend-hosts.ts';
 
 const server = { address: '192.0.2.50', user: 'postgres', password: { file: 'old.password' } };

@@ -5,9 +5,9 @@ import type { RegionContext } from '../../../context.ts';
 import { buildSettingsEdit, serviceUser } from '../../../files/data-directory.ts';
 import { getHostFacts, type HostFacts } from '../../../look/facts.ts';
 import type { Command, Goal } from '../../goal.ts';
-import { describeInstanceCall } from '../../../look/source/source-reader.ts';
-import { listCollationFindings } from '../../../preflight/findings/source/collations.ts';
-import { listUnreadableSourceNotes } from '../../../preflight/findings/source/source.ts';
+import { describeInstanceCall } from '../../../source/look/source-reader.ts';
+import { listCollationFindings } from '../../../source/findings/collations.ts';
+import { listUnreadableSourceNotes } from '../../../source/findings/source.ts';
 import { writeFileCommand } from '../nodes.ts';
 import {
   runSqlArgv,
@@ -19,15 +19,15 @@ import {
 } from './standby-data.ts';
 import { findOwnerSuperuserKey, formatRolesAndDatabasesSql } from '../../../files/roles.ts';
 import { findSourceLocation } from '../../../../region/file/schema.ts';
-import type { PrivateServer } from '../../../files/source/clients.ts';
-import { analyzeCall } from '../../../files/source/statistics.ts';
-import { restoreFileCall } from '../../../files/source/dump-file.ts';
-import { buildCarrySettingsCommand, buildCopyCommands, buildMoveCall } from './source-copies.ts';
-import { listUpgradeCommands } from './source-upgrade.ts';
+import type { PrivateServer } from '../../../source/copy/clients.ts';
+import { analyzeCall } from '../../../source/copy/statistics.ts';
+import { restoreFileCall } from '../../../source/copy/dump-file.ts';
+import { buildCarrySettingsCommand, buildCopyCommands, buildMoveCall } from '../../../source/goals/copies.ts';
+import { listUpgradeCommands } from '../../../source/goals/upgrade.ts';
 import { testNewFilesCommand } from '../../../files/host-access.ts';
 import { findSocketDirectory } from '../../../files/private-socket.ts';
 import { buildFirstWalCommands } from '../../../wal-volume/goals.ts';
-import { ensureSuperuserCall } from '../../../files/source/superuser.ts';
+import { ensureSuperuserCall } from '../../../source/copy/superuser.ts';
 import { adaptDataCall, includeSettingsCall } from '../../../../node/data/settings-files.ts';
 
 /**

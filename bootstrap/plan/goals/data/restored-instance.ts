@@ -5,7 +5,7 @@ import { reservedSettings } from '../../../../region/file/schema/settings.ts';
 import { executablePath } from '../../../../region/inventory/paths.ts';
 import type { RegionContext } from '../../../context.ts';
 import { serviceUser } from '../../../files/data-directory.ts';
-import { listRemarkNotes } from '../../../preflight/findings/source/move-notes.ts';
+import { listRemarkNotes } from '../../../source/findings/move-notes.ts';
 import {
   describePlace,
   findOwnArchiveCommand,

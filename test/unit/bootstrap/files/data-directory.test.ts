@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { buildSettingsEdit } from '../../../../bootstrap/files/data-directory.ts';
-import { unpackTarCall } from '../../../../bootstrap/files/source/physical/tar-unpacking.ts';
+import { unpackTarCall } from '../../../../bootstrap/source/physical/tar-unpacking.ts';
 import { OperationalError, type Argv } from '../../../../lib/host/processes/exec.ts';
 import { localExec } from '../../../../lib/host/processes/local.ts';
 import { hashText } from '../../../../lib/host/files/transfer.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals';
 import { parse } from 'yaml';
-import type { SourceLogin } from '../../../../bootstrap/look/source/placement-facts.ts';
-import { listRefusedLoginNotes } from '../../../../bootstrap/preflight/findings/source/logins.ts';
+import type { SourceLogin } from '../../../../bootstrap/source/look/placement-facts.ts';
+import { listRefusedLoginNotes } from '../../../../bootstrap/source/findings/logins.ts';
 import { aFile, aSpec } from '../pretend-hosts.ts';
 
 const login = (role: string, database: string, address?: string): SourceLogin => ({ role, database, address });

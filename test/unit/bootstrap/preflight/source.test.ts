@@ -4,13 +4,10 @@ import {
   parseDatabases,
   type SourceDatabase,
   type SourceFacts,
-} from '../../../../bootstrap/look/source/source-facts.ts';
-import { listCollationFindings } from '../../../../bootstrap/preflight/findings/source/collations.ts';
-import {
-  listSourceSettingNotes,
-  selectSettingsToTest,
-} from '../../../../bootstrap/preflight/findings/source/settings.ts';
-import { listSourceContentFindings } from '../../../../bootstrap/preflight/findings/source/source.ts';
+} from '../../../../bootstrap/source/look/source-facts.ts';
+import { listCollationFindings } from '../../../../bootstrap/source/findings/collations.ts';
+import { listSourceSettingNotes, selectSettingsToTest } from '../../../../bootstrap/source/findings/settings.ts';
+import { listSourceContentFindings } from '../../../../bootstrap/source/findings/source.ts';
 import { aContext, aFile, aSpec } from '../pretend-hosts.ts';
 
 type Used = SourceDatabase['collations'][number];

@@ -1,0 +1,48 @@
+// What the goals and findings of a move ask about the followers and the old server. Pure.
+import { getOwn } from '../../../lib/own-property.ts';
+import type { Login, OldServer } from '../../../node/follower/old-server.ts';
+import type { FollowerRecord } from '../../../node/follower/record.ts';
+import { judgeStream, type Stream } from '../../../node/follower/stream.ts';
+import type { RegionContext } from '../../context.ts';
+import type { Facts } from '../../look/facts.ts';
+
+/** Throws for a region file without `postgres.source.clone`. */
+export function getLogin({ spec, passwords }: RegionContext): Login {
+  const clone = spec.postgres.source?.clone;
+  if (clone === undefined) throw new Error('the region file has no postgres.source.clone');
+  const { address, port, user, sslmode } = clone;
+  return { address, port, user, ...(sslmode !== undefined && { sslmode }), password: passwords.source };
+}
+
+/** Returns the context in which the commands for the first node's copy run on this node. */
+export function seenFrom(context: RegionContext, name: string): RegionContext {
+  const first = context.spec.nodes.find((node) => node.name === name) ?? context.layout.first;
+  return { ...context, layout: { ...context.layout, first } };
+}
+
+export const findRecord = ({ followers }: Facts, node: string): FollowerRecord | undefined =>
+  followers?.get(node)?.record;
+
+export const listFollowingNodes = ({ followers }: Facts): readonly string[] =>
+  [...(followers ?? [])].flatMap(([node, { record }]) => (record === undefined ? [] : node));
+
+/** Returns undefined if the old server does not answer. */
+export function findOldServer({ layout }: RegionContext, { followers }: Facts): OldServer | undefined {
+  const state = followers?.get(layout.first.name)?.oldServer;
+  return state === undefined || 'problem' in state ? undefined : state;
+}
+
+export function findStream(context: RegionContext, facts: Facts, node: string): Stream | undefined {
+  const old = findOldServer(context, facts);
+  return old && judgeStream(old, context.spec.region, node);
+}
+
+/** Whether the first node's copy has become the region's data. From then on, it needs nothing from the old server. */
+export const hasMovedIn = ({ layout }: RegionContext, facts: Facts): boolean =>
+  getOwn(facts.hosts, layout.first.name)?.data.state === 'ours';
+
+/** Whether a cutover has stopped the old server, and no administrator has made it a primary again. */
+export function isOldServerStopped(context: RegionContext, facts: Facts): boolean {
+  const isBarred = findRecord(facts, context.layout.first.name)?.stopLsn !== undefined;
+  return hasMovedIn(context, facts) || (isBarred && findOldServer(context, facts)?.isStandby !== false);
+}
