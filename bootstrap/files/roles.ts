@@ -18,11 +18,10 @@ export type WantedDatabase = Omit<RegionSpec['postgres']['databases'][number], '
  * `postgres.roles`.
  */
 export function listRoles({ postgres: { replication, database, roles } }: RegionSpec): WantedRole[] {
-  const plain = { login: true, member_of: [] };
   const owner = roles.find(({ name }) => name === database.owner);
   return [
-    { ...plain, name: replication.user, replication: true },
-    owner ?? { ...plain, name: database.owner },
+    { name: replication.user, login: true, replication: true, member_of: [] },
+    owner ?? { name: database.owner, member_of: [] },
     ...roles.filter((role) => role !== owner),
   ];
 }
@@ -59,8 +58,9 @@ export type Correction = Readonly<{ says: string; sql: string }>;
 
 export const formatAlterRoleSql = (name: string, clause: string): string => `ALTER ROLE "${name}" ${clause};\n`;
 
+/** A new role may log in, unless a correction follows. A role that exists is left as it is. */
 export const formatCreateRoleSql = (name: string): string => `DO $do$ BEGIN
-  IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = '${name}') THEN CREATE ROLE "${name}"; END IF;
+  IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = '${name}') THEN CREATE ROLE "${name}" LOGIN; END IF;
 END $do$;
 `;
 
@@ -87,9 +87,18 @@ export function listAttributeCorrections(role: WantedRole, found?: readonly stri
   ];
 }
 
+/** A role that has left the file loses its login. One that stays gets back the login that a file has taken away. */
+function listLoginRevocations(former: WantedRole, wanted: WantedRole | undefined, mayLogIn: boolean): Correction[] {
+  const wasLocked = former.login === false;
+  if (wanted === undefined)
+    return mayLogIn && !wasLocked ? [{ says: 'login', sql: formatAlterRoleSql(former.name, 'NOLOGIN') }] : [];
+  const isUnlocked = wasLocked && wanted.login === undefined;
+  return isUnlocked && !mayLogIn ? [{ says: 'nologin', sql: formatAlterRoleSql(former.name, 'LOGIN') }] : [];
+}
+
 /**
  * Returns what a role still has from an earlier region file, although the present file (`wanted`) no longer names it.
- * A role that has left the file loses its login too. `found`: see `listAttributeCorrections`.
+ * `found`: see `listAttributeCorrections`.
  */
 export function listRevocations(
   former: WantedRole,
@@ -100,7 +109,8 @@ export function listRevocations(
   const revoke = (attribute: string, sql: string): Correction[] =>
     found.includes(attribute) ? [{ says: attribute, sql }] : [];
   return [
-    ...(['login', ...rolePrivileges] as const)
+    ...listLoginRevocations(former, wanted, found.includes('login')),
+    ...rolePrivileges
       .filter((right) => former[right] === true && wanted?.[right] === undefined)
       .flatMap((right) => revoke(right, formatAlterRoleSql(name, `NO${right.toUpperCase()}`))),
     ...(connections === undefined || wanted?.connections !== undefined

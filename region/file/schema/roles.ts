@@ -21,7 +21,11 @@ export const rolesSchema = valueList(
       'password of the role; the server gets a SCRAM verifier',
       'unchanged; a new role has no password',
     ),
-    login: key(trueOrFalse.default(true), 'whether the role may log in', 'true'),
+    login: key(
+      trueOrFalse.optional(),
+      'whether the role may log in',
+      'true for a new role, and if the last applied file had false; else unchanged',
+    ),
     superuser: key(
       trueOrFalse.optional(),
       'whether the role is a superuser, who can [run programs on the nodes](internals/threat-model.md#what-is-not-defended)',

@@ -1,6 +1,7 @@
 import { appendFileSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildRegionContext } from '../../../bootstrap/context.ts';
+import { formatRolesAndDatabasesSql } from '../../../bootstrap/files/roles.ts';
 import { buildSettingTest, checkSettings } from '../../../bootstrap/look/setting-test.ts';
 import { localExec } from '../../../lib/host/processes/local.ts';
 import { createVerifier } from '../../../lib/postgres/sql/password-verifier.ts';
@@ -137,8 +138,9 @@ async function onlyDifferences(server: Server): Promise<void> {
   await create(server);
   const roles = [
     { name: 'old', password: { file: 'old.password' } },
-    { name: 'reader', member_of: ['readers'] },
+    { name: 'reader', login: true, member_of: ['readers'] },
     { name: 'readers', login: false },
+    { name: 'cloudforms', login: true },
   ];
   // Each run of cfha computes its own verifiers.
   const run = (owner = 'owner-secret') => {
@@ -174,6 +176,35 @@ async function onlyDifferences(server: Server): Promise<void> {
   await asClient(server, { role: 'cloudforms', database: 'vmdb_production', password: 'another' }, 'SELECT 1');
 }
 
+async function listedRoles(server: Server): Promise<void> {
+  await create(server);
+  await asSuperuser(
+    server,
+    `CREATE ROLE locked NOLOGIN PASSWORD 'x'; CREATE ROLE owners NOLOGIN; CREATE ROLE unlocked NOLOGIN;
+     ALTER ROLE cloudforms NOLOGIN`,
+  );
+  const roles = [{ name: 'locked' }, { name: 'owners' }, { name: 'unlocked', login: true }, { name: 'fresh' }];
+  const context = contextOf(server, { roles, databases: [{ name: 'shop', owner: 'owners' }] });
+  const expectLogins = async (names: string, when: string): Promise<void> => {
+    const sql = `SELECT string_agg(rolname, ' ' ORDER BY rolname) FROM pg_roles
+      WHERE rolcanlogin AND rolname IN ('cloudforms', 'locked', 'owners', 'unlocked', 'fresh')`;
+    expectEqual((await asSuperuser(server, sql)).trim(), names, `the roles with LOGIN ${when}`);
+  };
+  await reach(context);
+  await expectLogins('fresh unlocked', 'after they were listed');
+  await asSuperuser(
+    server,
+    formatRolesAndDatabasesSql(context.spec, context.verifiers).replace(/(?<=^COMMIT;)[^]*/m, ''),
+  );
+  await expectLogins('fresh unlocked', 'after the statements for a moved database');
+  await reach({ ...context, formerRoles: [{ name: 'fresh', login: true, member_of: [] }] });
+  await expectLogins('fresh unlocked', 'after login: true has left the file');
+  await reach({ ...context, formerRoles: [{ name: 'locked', login: false, member_of: [] }] });
+  await expectLogins('fresh locked unlocked', 'after login: false has left the file');
+  await reach({ ...contextOf(server, {}), formerRoles: [{ name: 'fresh', member_of: [] }] });
+  await expectLogins('locked unlocked', 'after a role has left the file');
+}
+
 async function missingTlsFile(server: Server): Promise<void> {
   const settings = { ssl_cert_file: '/etc/passwd', ssl_key_file: '/no such/key', ssl_crl_file: '' };
   const { refused } = await checkSettings(buildSettingTest(contextOf(server, { settings })), localExec);
@@ -195,6 +226,7 @@ export const tests: readonly Case<Server>[] = [
     level: 'release',
     play: onlyDifferences,
   },
+  { name: 'a role with NOLOGIN keeps it when the region file lists that role', level: 'full', play: listedRoles },
   { name: 'a TLS file that the server cannot read is refused', level: 'full', play: missingTlsFile },
   {
     name: 'lines of others in pg_hba.conf stay in force, unless they contradict the region file',

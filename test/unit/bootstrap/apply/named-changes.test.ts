@@ -8,7 +8,7 @@ import { createVerifier } from '../../../../lib/postgres/sql/password-verifier.t
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
 
 const spec = aSpec({
-  postgres: { ...aFile.postgres, archive: { directory: '/srv/wal' } },
+  postgres: { ...aFile.postgres, archive: { directory: '/srv/wal' }, roles: [{ name: 'cloudforms', login: true }] },
   maintenance: {},
   scan: {},
   firewall: { program: 'nftables' },

@@ -30,7 +30,7 @@ describe('roles and databases of a region file', () => {
     expect(read).toMatchObject({
       passwords: { roles: { reporting: 'reporting-secret' } },
       spec: {
-        postgres: { roles: [{ login: true, member_of: [] }, { createdb: true }], databases: [{ encoding: 'UTF8' }] },
+        postgres: { roles: [{ member_of: [] }, { createdb: true }], databases: [{ encoding: 'UTF8' }] },
       },
     });
   });
@@ -122,7 +122,8 @@ describe('the SQL of roles and databases', () => {
       'ALTER ROLE "replicator" REPLICATION;',
       'ALTER ROLE "cloudforms" CREATEDB;\nALTER ROLE "cloudforms" NOCREATEROLE;',
       `ALTER ROLE "cloudforms" PASSWORD 'SCRAM-x';`,
-      'ALTER ROLE "reporting" LOGIN;\nALTER ROLE "reporting" CONNECTION LIMIT 5;',
+      'CREATE ROLE "reporting" LOGIN;',
+      'ALTER ROLE "reporting" CONNECTION LIMIT 5;',
       'GRANT "pg_monitor" TO "reporting";',
       `CREATE DATABASE "reports" OWNER "reporting" ENCODING ''UTF8'' LOCALE ''C'' TEMPLATE template0`,
       '\\connect "reports"\nSET search_path = public;\nCREATE EXTENSION IF NOT EXISTS "pg_trgm";',
