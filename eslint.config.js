@@ -24,6 +24,7 @@ const dataPaths = [
   'bootstrap/plan/goals/data',
   'lib/postgres/data',
   'lib/postgres/second-server',
+  'lib/postgres/slots',
   'lib/postgres/wal',
   'sites/archive',
 ].map((folder) => `${folder}/**`);

@@ -7,6 +7,7 @@ import { clientCases } from './clients.ts';
 import { counterCases } from './counters.ts';
 import { preparedCases } from './prepared.ts';
 import { sitePromotionCases } from './site-promotion.ts';
+import { slotFileCases } from './slot-files.ts';
 import { pauseCase } from './summarizer-pause.ts';
 import { transactionCase } from './transactions.ts';
 import { unsentWalCases } from './unsent-wal.ts';
@@ -23,6 +24,7 @@ await runSuite({
     pauseCase,
     ...preparedCases,
     ...unsentWalCases,
+    ...slotFileCases,
   ],
   play: onServers({ prefix: '/var/tmp/cft-', jobs: 2, open: makeWorld, close: stopWorld }),
 });
