@@ -117,10 +117,6 @@ export const preflightErrors = {
     `the role ${r.role} has a different password in PostgreSQL than in the region file`,
     'Write the present password into the file that the region file names. A new password would lock out running clients.',
   ],
-  ADOPT_CONFIG: (r: { resource: string; config: string; wanted: string }): MessageText => [
-    `PostgreSQL reads ${r.config}, but a region needs its settings in ${r.wanted}`,
-    `On each node, copy postgresql.conf, pg_hba.conf and pg_ident.conf to the data directory, and remove data_directory, hba_file and ident_file from the copy. Then run pcs resource update ${r.resource} config=${r.wanted}, which restarts PostgreSQL.`,
-  ],
   READER_REFUSED: (r: HostDetails & { because: string }): MessageText => [
     `the node cannot be a reader, because ${r.because}`,
     'If the node is the primary, run cfha switchover. In a new region, list another node first. Otherwise remove the role.',

@@ -37,7 +37,7 @@ export function createSideEffects(given: SideEffectOptions, names: readonly stri
   const known = new Map<string, KnownHash | undefined>();
   const collectHostFacts = async (name: string): Promise<{ name: string; host: HostFacts } | { lost: Message }> => {
     const request = {
-      ...buildLookRequest(context.spec, context.layout, name, context.formerRoles),
+      ...buildLookRequest(context.spec, context.layout, name, context),
       known: known.get(name),
     };
     const seen = await takeLook(hosts, name, lookCall, buildCallCommand(lookCall, request));

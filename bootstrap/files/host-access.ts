@@ -45,10 +45,11 @@ export function formatHostAccess(context: RegionContext, host: HostFacts): strin
 export function buildNewFilesTest(context: RegionContext, host: HostFacts, mustPass = false) {
   const { spec, layout, serverFiles } = context;
   const keepsOtherFiles = hasRegionData(context, host) && context.removeForeign !== true;
+  const config = host.outerPaths?.config_file ?? `${layout.data}/postgresql.conf`;
   return buildConfigurationTest({
     bindir: layout.bindir,
     user: serviceUser,
-    instance: keepsOtherFiles ? { data: layout.data, config: `${layout.data}/postgresql.conf` } : undefined,
+    instance: keepsOtherFiles ? { data: layout.data, config } : undefined,
     startOptions: listAgentParameters(spec)['start_opt'],
     newFiles: { settings: serverFiles.map(({ content }) => content).join(''), access: formatHostAccess(context, host) },
     mustPass,

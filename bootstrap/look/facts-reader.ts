@@ -31,6 +31,7 @@ export function toHostFacts(answer: LookAnswer, resource: string): HostFacts {
     ...toNodeFacts(answer),
     data,
     access,
+    outerPaths: postgres.outerPaths,
     server: parseServerFacts(server),
     ...parseSettingsState(server),
     extensions,
@@ -97,14 +98,16 @@ function parseServerFacts(json: string | undefined): ServerFacts {
     standby: boolean;
     roles: Record<string, string> | null;
     databases: Record<string, string> | null;
+    md5Roles?: string[];
     attributes?: Record<string, string[]> | null;
     locales?: Record<string, { encoding: string; locale: string }> | null;
   };
   if (result.standby) return { state: 'standby' };
-  const { roles, databases, attributes, locales } = result;
+  const { roles, md5Roles, databases, attributes, locales } = result;
   return {
     state: 'primary',
     roles: roles ?? {},
+    md5Roles,
     databases: databases ?? {},
     attributes: attributes ?? {},
     locales: locales ?? {},

@@ -17,6 +17,7 @@ import type { MountPointFacts } from '../storage/mount-point.ts';
 import type { SbdDiskFacts } from '../storage/sbd-disk.ts';
 import type { WalVolumeFact } from '../wal-volume/volume-facts.ts';
 import type { FileFacts } from './host/call.ts';
+import type { ServerPaths } from '../outer-settings/outer-files.ts';
 import type { DataFacts } from './host/data.ts';
 
 export type { DataFacts, FileFacts, MountPointFacts, SbdDiskFacts, StorageFacts, UnitFacts, WalVolumeFact };
@@ -31,6 +32,8 @@ export type ServerFacts =
        * role.
        */
       readonly roles: Readonly<Record<string, string>>;
+      /** All roles that log in with a password that is stored as md5. */
+      readonly md5Roles?: readonly string[] | undefined;
       /** Attributes of the same roles as in `roles`, such as `login`, `connections 10` and `member of pg_monitor`. */
       readonly attributes: Readonly<Record<string, readonly string[]>>;
       /** The owner of each database, by the name of the database. */
@@ -94,6 +97,8 @@ export type HostFacts = {
   readonly server: ServerFacts;
   /** The content of pg_hba.conf; undefined if it is missing, not readable or not a regular file. */
   readonly access?: string | undefined;
+  /** The configuration files that `cfha adopt` has yet to move into the data directory. */
+  readonly outerPaths?: ServerPaths | undefined;
   /** Lines of pg_hba.conf that PostgreSQL cannot read. */
   readonly invalidAccess?: readonly InvalidLine[];
   /** Installed extensions by database, only for databases that have `extensions` in the region file. */

@@ -10,10 +10,11 @@ import {
 import type { NodeLayout } from '../../region/inventory/node-layout.ts';
 import { certificateFilePath, groupLogDirectory, listComparedFiles } from '../../region/inventory/paths.ts';
 import { findRepository, pgbackrestArgv, repositoryFiles } from '../../region/repository/repository.ts';
+import type { RegionContext } from '../context.ts';
 import { serviceUser } from '../files/data-directory.ts';
 import { jobFilePaths, jobs } from '../files/jobs.ts';
 import { monitoringUnits } from '../files/monitoring.ts';
-import { listDatabases, type WantedRole } from '../files/roles.ts';
+import { listDatabases } from '../files/roles.ts';
 import { buildSbdQuestion, sbdSettingsPath, sbdUnit } from '../files/sbd.ts';
 import { buildLabelQuestion } from '../files/selinux.ts';
 import { deriveNodeStorage, deriveWalStorage, findWalVolume, listMounts } from '../files/storage.ts';
@@ -47,10 +48,12 @@ function findOwnArchive(spec: RegionSpec): string | undefined {
 
 const infoWords = ['--io-timeout=3', '--log-level-stderr=error', '--output=json', 'info'];
 
+type Run = Pick<RegionContext, 'formerRoles' | 'adoption'>;
+
 function buildPostgresQuestion(
   spec: RegionSpec,
   layout: NodeLayout,
-  formerRoles?: readonly WantedRole[],
+  { formerRoles, adoption }: Run,
 ): NodeQuestion['postgres'] {
   const { data, bindir, building } = layout;
   const [repository, volume] = [findRepository(spec), findWalVolume(spec)];
@@ -61,6 +64,7 @@ function buildPostgresQuestion(
     port: spec.postgres.port,
     socket: listAgentParameters(spec)['socketdir'] ?? '',
     sql: formatServerFactsSql(spec, formerRoles),
+    adoptedVersion: adoption === 'adopt' ? layout.version : undefined,
     extended: listDatabases(spec).flatMap(({ name, extensions }) => (extensions.length > 0 ? name : [])),
     vip: spec.vip && { address: spec.vip.address, role: spec.postgres.replication.user, certificate },
     programs: listArchivePrograms(spec),
@@ -74,7 +78,7 @@ export function buildLookRequest(
   spec: RegionSpec,
   layout: NodeLayout,
   name = layout.first.name,
-  formerRoles?: readonly WantedRole[],
+  run: Run = {},
 ): LookRequest & Readonly<{ node: NodeQuestion }> {
   const timers = findOwnArchive(spec) === undefined ? [] : [pruneTimerUnit];
   return {
@@ -89,7 +93,7 @@ export function buildLookRequest(
       logDirectory: groupLogDirectory,
       version: layout.version,
       extensions: [...new Set(listDatabases(spec).flatMap(({ extensions }) => extensions))],
-      postgres: buildPostgresQuestion(spec, layout, formerRoles),
+      postgres: buildPostgresQuestion(spec, layout, run),
       devices: {
         mounts: listMounts(spec, layout, name),
         storage: deriveNodeStorage(spec, layout, name),

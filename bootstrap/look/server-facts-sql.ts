@@ -33,6 +33,7 @@ export function formatServerFactsSql(spec: RegionSpec, formerRoles: readonly Wan
   return `DO $$ BEGIN PERFORM FROM pg_file_settings; END $$;
 SELECT json_build_object(
   'standby', pg_is_in_recovery(),
+  'paths', (SELECT json_object_agg(name, setting) FROM pg_settings WHERE name IN ('config_file', 'hba_file', 'ident_file')),
   'invalid', (SELECT json_agg(json_build_object('line', line_number, 'error', error)) FROM pg_hba_file_rules l
               WHERE error IS NOT NULL AND type IS NULL AND coalesce(to_jsonb(l)->>'file_name', '') IN ('', current_setting('hba_file'))),
   'pending', (SELECT json_agg(json_build_object('name', name, 'now', current_setting(name), 'next', coalesce(written, boot_val),
@@ -52,6 +53,7 @@ SELECT json_build_object(
     WHERE file !~ '${agentFilePattern}' AND (pg_stat_file(file, true)).modification > pg_conf_load_time()),
   'roles', (SELECT json_object_agg(rolname, coalesce(rolpassword, '')) FROM pg_authid
             WHERE rolname IN (${roles})),
+  'md5Roles', ARRAY(SELECT rolname FROM pg_authid WHERE rolcanlogin AND rolpassword LIKE 'md5%'),
   'attributes', (SELECT json_object_agg(rolname, array_remove(ARRAY[CASE WHEN rolcanlogin THEN 'login' END,
                    CASE WHEN rolcreatedb THEN 'createdb' END, CASE WHEN rolcreaterole THEN 'createrole' END,
                    CASE WHEN rolreplication THEN 'replication' END, CASE WHEN rolsuper THEN 'superuser' END,

@@ -1,5 +1,6 @@
 // Lists the desired states (goals) that `cfha bootstrap` establishes on the nodes, in their order.
 import type { RegionContext } from '../context.ts';
+import { buildSettingsGatheredGoals } from '../outer-settings/goal.ts';
 import { buildWalVolumeGoals } from '../wal-volume/goals.ts';
 import type { Goal } from './goal.ts';
 import {
@@ -56,6 +57,7 @@ export function listGoalGroups(
       nodes.buildPasswordFilesInstalledGoal,
       server.buildCertificatesInstalledGoals,
       server.buildLogDirectoryGoals,
+      buildSettingsGatheredGoals,
       buildRolesAdoptedGoals,
       buildDataAdoptedGoals,
       buildTestedFirewallGoal,

@@ -7,6 +7,7 @@ import { inspectSource, probeNodes, testPorts } from '../look/preflight-scripts.
 import { virtualIpProbeCall } from '../look/virtual-ip-probe.ts';
 import type { Message } from '../../region/messages.ts';
 import { checkNewMachines } from '../nodes/feature-set.ts';
+import { proveGathering } from '../outer-settings/goal.ts';
 import { isRegionCluster } from '../plan/goals/cluster.ts';
 import type { BootstrapRunContext } from '../request.ts';
 import { collectArchiveFindings } from '../restore/preflight.ts';
@@ -72,6 +73,7 @@ export async function probeChanges(context: RegionContext, hosts: Hosts, input: 
     ...(await checkNewMachines(context, hosts, facts)),
     ...(await probeNewVirtualIps(context, hosts, facts)),
     ...(await probeChangedDevices(context, hosts, input)),
+    ...(await proveGathering(context, hosts, facts)),
     ...(await compareAdoptedSettings({ context, hosts }, facts)),
     ...(await collectSourceFindings(context, hosts, facts)),
     ...(await collectArchiveFindings({ context, hosts }, facts)),

@@ -144,6 +144,7 @@ export const nodeCalls: CallLoaders = new Map<string, () => Promise<AnyNodeCall>
   ['write-first-cib', async () => (await import('../../bootstrap/files/cluster/first-cib.ts')).writeFirstCibCall],
   ['remove-cib', async () => (await import('../../bootstrap/files/cluster/cluster-files.ts')).removeCibCall],
   ['prepend-password', async () => (await import('../../bootstrap/files/cluster/adoption.ts')).prependPasswordCall],
+  ['gather-settings', async () => (await import('../../bootstrap/outer-settings/gathering.ts')).gatherSettingsCall],
   ['check-release', async () => (await import('../../bootstrap/files/cluster/adoption.ts')).checkReleaseCall],
   ['relist-nodes', async () => (await import('../../bootstrap/nodes/relisting.ts')).relistCall],
   ['stop-cluster', async () => (await import('../../bootstrap/nodes/retirement.ts')).stopClusterCall],

@@ -48,7 +48,8 @@ function vacateBackup(file: string): string {
   return backup;
 }
 
-function keepCopy(file: string): void {
+/** Saves a file as FILE.before-cfha. */
+export function keepCopy(file: string): void {
   const backup = vacateBackup(file);
   copyFile(file, backup, getOwnIdentity());
   setFileTime(backup, findTarget(file)?.mtimeMs ?? 0);

@@ -48,7 +48,7 @@ The preflight prints all its messages about all nodes at once, before it changes
 
 ### Errors of the preflight
 
-cfha bootstrap changes nothing until they are corrected.
+<a id="ADOPT_CONFIG"></a>cfha bootstrap changes nothing until they are corrected.
 
 ${formatPart(preflightErrors)}
 ### Warnings of the preflight

@@ -8,6 +8,8 @@ import { decodeLosslessly } from '../../../lib/host/files/lossless-text.ts';
 import { limits } from '../../../lib/limits.ts';
 import { formatPgOptionsAssignment } from '../../../lib/postgres/client/session-settings.ts';
 import { recordOf } from '../../../lib/record-schema.ts';
+import { flattenRules, joinLines } from '../../outer-settings/flattening.ts';
+import { selectOuterPaths, serverPathsSchema } from '../../outer-settings/outer-files.ts';
 import { ownerWalFactSchema, readOwnerWalFacts, walPlacesSchema } from '../../wal-volume/volume-facts.ts';
 import { archiveAnswerSchema, askRepository, hasBackupIn, isWritableDirectory, readArchive } from './archive.ts';
 import { dataFactsSchema, readDataFacts, readDataLine } from './data.ts';
@@ -26,6 +28,8 @@ export const postgresQuestionSchema = z.object({
   socket: z.string(),
   /** The query of `formatServerFactsSql`. */
   sql: z.string(),
+  /** The major version of PostgreSQL; only for `cfha adopt`. */
+  adoptedVersion: z.number().optional(),
   /** The databases whose extensions are listed. */
   extended: texts,
   /** `certificate`: the server's file, if the region uses TLS. */
@@ -45,6 +49,7 @@ type Question = z.infer<typeof postgresQuestionSchema>;
 export const postgresAnswerSchema = z.object({
   data: dataFactsSchema,
   access: z.string().optional(),
+  outerPaths: serverPathsSchema.optional(),
   /** The JSON of the query. Undefined if no server runs, and empty if it has not answered. */
   server: z.string().optional(),
   extensions: recordOf(texts).optional(),
@@ -92,15 +97,25 @@ function readAccessFile(file: string): string | undefined {
   return isRegularFile(file) ? decodeLosslessly(readHead(file, limits.accessFile.max) ?? Buffer.alloc(0)) : undefined;
 }
 
+/** An adoption judges the access rules that the server reads, as they will be in the data directory. */
+function readOuterFiles({ data, adoptedVersion }: Question, json = ''): Pick<PostgresAnswer, 'outerPaths' | 'access'> {
+  if (adoptedVersion === undefined || json === '') return {};
+  const { paths } = z.object({ paths: serverPathsSchema }).parse(JSON.parse(json));
+  const outerPaths = selectOuterPaths(paths, data);
+  if (outerPaths.hba_file === undefined) return { outerPaths };
+  return { outerPaths, access: joinLines(flattenRules(outerPaths.hba_file, adoptedVersion)) };
+}
+
 async function readData(owner: Owner, question: Question): Promise<PostgresAnswer> {
   const { data, bindir } = question;
   const unread = findUnreadData(data);
   if (unread !== undefined) return { data: unread };
   const [facts, server] = await Promise.all([
     readDataFacts(owner, data, bindir),
-    isServerRunning(owner, question) ? askServer(owner, question) : {},
+    isServerRunning(owner, question) ? askServer(owner, question) : undefined,
   ]);
-  return { data: facts, access: owner.read(() => readAccessFile(`${data}/pg_hba.conf`)), ...server };
+  const access = owner.read(() => readAccessFile(`${data}/pg_hba.conf`));
+  return { data: facts, access, ...server, ...owner.read(() => readOuterFiles(question, server?.server)) };
 }
 
 /**

@@ -14,10 +14,11 @@ import { serviceUser } from '../../files/data-directory.ts';
 import { listRolePasswords } from '../../files/roles.ts';
 import { adoptionFiles } from '../../../region/inventory/paths.ts';
 import { listReadersIps, listVirtualIps } from '../../../region/inventory/virtual-ips.ts';
-import { findClusterFacts, type Facts } from '../../look/facts.ts';
+import { findClusterFacts, type Facts, type HostFacts } from '../../look/facts.ts';
 import type { Message } from '../../../region/messages.ts';
 import { listSharedObstacles } from '../../plan/cib/constraint-differences.ts';
 import { buildDesiredConfiguration } from '../../plan/cib/desired-configuration.ts';
+import { hasScramRule } from '../../plan/goals/data/role-changes.ts';
 import { buildRegionHealthyGoal } from '../../plan/goals/region.ts';
 import { isSameValue } from '../../../lib/pacemaker/cib/values.ts';
 import { formatRule, parseAccessFile } from '../../../region/access/access-file.ts';
@@ -51,14 +52,15 @@ const isInMaintenance = ({ properties, pausedUntilMs = 0 }: typeof emptyConfigur
 
 function listAdoptionReadinessFindings(context: RegionContext, facts: Facts, found: ConfiguredResource): Message[] {
   return [
-    ...listConfigPathFindings(context, found),
     ...listLayoutFindings(context, facts),
     ...listTrustFindings(context, facts, found),
     ...listPasswordFindings(context, facts),
+    ...listMd5Findings(context, facts),
     ...listEncryptionFindings(context, found),
     ...listAccessChangeFindings(context, facts),
     ...listLeftoverConstraintNotes(facts),
-    ...(isOwnAgent(found.agent) ? [] : [...listHealthFindings(context, facts), ...listSyncModeFindings(context)]),
+    ...(isOwnAgent(found.agent) && !hasOuterConfig(context, found) ? [] : listHealthFindings(context, facts)),
+    ...(isOwnAgent(found.agent) ? [] : listSyncModeFindings(context)),
   ];
 }
 
@@ -100,6 +102,14 @@ function listLayoutFindings({ spec, layout }: RegionContext, facts: Facts): Mess
   ];
 }
 
+/** The adoption keeps this rule. A change of the running resource instead would restart it, and so fail over. */
+const ownHostRule = 'host all all samehost md5';
+
+function asksOwnHostForPassword({ access = '' }: HostFacts): boolean {
+  const first = parseAccessFile(access).find(({ rule, marked }) => rule !== undefined && !marked);
+  return first !== undefined && formatRule(first) === ownHostRule;
+}
+
 /** Returns ADOPT_LAYOUT if the monitor or the standbys may depend on a `trust` line that the adoption removes. */
 function listTrustFindings(context: RegionContext, { hosts }: Facts, { attributes }: ConfiguredResource): Message[] {
   const removed = Object.values(hosts).flatMap((host) => mergeHostAccess(context, host).removed);
@@ -109,10 +119,10 @@ function listTrustFindings(context: RegionContext, { hosts }: Facts, { attribute
     { code: 'ADOPT_LAYOUT', because: `${who}, and the adoption removes the lines with trust from pg_hba.conf`, step },
   ];
   return [
-    ...(/^[^/]/.test(pghost)
+    ...(/^[^/]/.test(pghost) && !Object.values(hosts).every(asksOwnHostForPassword)
       ? refuse(
           `the monitor connects to pghost=${pghost}`,
-          'remove pghost from the region file and from the resource, which restarts PostgreSQL',
+          `remove pghost from the region file. Give the monitor’s role a password, and write it into ~postgres/.pgpass on each node. Only then make "${ownHostRule}" the first rule of each pg_hba.conf, and reload`,
         )
       : []),
     ...(repuser === context.spec.postgres.replication.user
@@ -175,12 +185,9 @@ function listSyncModeFindings({ spec }: RegionContext): Message[] {
   return waits ? [{ code: 'ADOPT_SYNC' }] : [];
 }
 
-/** Returns ADOPT_CONFIG if the resource's postgresql.conf is not the one in the data directory. */
-function listConfigPathFindings({ layout, spec }: RegionContext, found: ConfiguredResource): Message[] {
-  const wanted = `${layout.data}/postgresql.conf`;
-  const config = found.attributes['config'] ?? wanted;
-  if (config.replaceAll(/\/+/g, '/') === wanted) return [];
-  return [{ code: 'ADOPT_CONFIG', resource: spec.cluster.resources.postgresql, config, wanted }];
+/** Only a running server tells which files it reads, so their move needs all nodes. */
+function hasOuterConfig({ layout }: RegionContext, { attributes: { config } }: ConfiguredResource): boolean {
+  return config !== undefined && config.replaceAll(/\/+/g, '/') !== `${layout.data}/postgresql.conf`;
 }
 
 /** Returns RELEASE_UNSAVED if the first node lacks the CIB that `cfha adopt` saved, which --release needs. */
@@ -216,4 +223,17 @@ function listPasswordFindings({ spec, passwords }: RegionContext, facts: Facts):
       return [];
     return [{ code: 'ADOPT_PASSWORD', role }];
   });
+}
+
+/** The region's rules come first in pg_hba.conf, and only the password itself can turn an md5 hash into a verifier. */
+function listMd5Findings({ spec, passwords }: RegionContext, { hosts }: Facts): Message[] {
+  const known = listRolePasswords(spec, passwords);
+  return Object.values(hosts)
+    .flatMap(({ server }) => (server.state === 'primary' ? (server.md5Roles ?? []) : []))
+    .filter((role) => getOwn(known, role) === undefined && hasScramRule(spec, role))
+    .map((role) => ({
+      code: 'ADOPT_LAYOUT',
+      because: `the role ${role} has an md5 password, which a rule of postgres.access with scram-sha-256 would refuse`,
+      step: 'add the role with its password to postgres.roles, or remove that rule: the present lines of pg_hba.conf stay',
+    }));
 }

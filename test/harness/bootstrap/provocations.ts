@@ -743,7 +743,6 @@ export const ofSbd: readonly string[] = ['SBD_WATCHDOG', 'SBD_DISK', 'SBD_LATE']
 export const ofAdoption = [
   'ADOPT_ACCESS',
   'ADOPT_CHECK',
-  'ADOPT_CONFIG',
   'ADOPT_MAINTENANCE',
   'ADOPT_NO_CLUSTER',
   'ADOPT_PASSWORD',

@@ -77,10 +77,9 @@ export async function must(argv: Argv, input?: string): Promise<string> {
 }
 
 /** Looks at this host as cfha bootstrap does. The second node has no data yet. */
-export async function look({ spec, layout, formerRoles }: RegionContext): Promise<Facts> {
-  const host = parseLook(
-    await localExec(buildCallCommand(lookCall, buildLookRequest(spec, layout, 'db1', formerRoles))),
-  );
+export async function look(context: RegionContext): Promise<Facts> {
+  const { spec, layout } = context;
+  const host = parseLook(await localExec(buildCallCommand(lookCall, buildLookRequest(spec, layout, 'db1', context))));
   return { hosts: { db1: host, db2: { ...host, data: { state: 'absent' }, server: { state: 'stopped' } } } };
 }
 

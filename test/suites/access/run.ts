@@ -7,10 +7,11 @@ import { applicationTests } from './application.ts';
 import { standbyTests } from './standby.ts';
 import { tests } from './tests.ts';
 import { tlsTests } from './tls.ts';
+import { outerSettingsTests } from './outer-settings.ts';
 import { probeTests } from './probes.ts';
 
 await runSuite({
-  cases: [...tests, ...tlsTests, ...probeTests, ...applicationTests, ...standbyTests],
+  cases: [...tests, ...tlsTests, ...probeTests, ...applicationTests, ...standbyTests, ...outerSettingsTests],
   labels: ['security'],
   play: onServers({ prefix: '/var/tmp/cfa-', jobs: 2, open: makeServer, close: end }),
 });

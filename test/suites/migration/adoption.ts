@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ofAdoption } from '../../harness/bootstrap/provocations.ts';
-import { beginByHand, otherDatabases, reportingPassword, shell, tmpdir } from '../../harness/migration/by-hand.ts';
+import { beginByHand, otherDatabases, reportingPassword, shell } from '../../harness/migration/by-hand.ts';
 import { agentOf, expectSameServers, install } from '../../harness/migration/words.ts';
 import { primaryOf } from '../../harness/region/seen.ts';
 import { sessionAt } from '../../harness/region/sessions.ts';
@@ -134,21 +134,20 @@ const refused: Step<Stage> = {
     await shell(stage, standby, 'crm_attribute --name maintenance-mode --delete');
     // Without management Pacemaker does not restart PostgreSQL for the changed parameter; the virtual IP stops for a
     // while.
-    const other = `${tmpdir}/other.conf`;
     await shell(
       stage,
       standby,
-      `cp -p ${data}/postgresql.conf ${other}; pcs resource unmanage postgresql; pcs resource update postgresql config=${other} primary_conninfo_opt=sslmode=require`,
+      'pcs resource unmanage postgresql; pcs resource update postgresql primary_conninfo_opt=sslmode=require',
     );
     await shell(stage, standby, `sed -i.former '/# cfha$/d; 1i host all all 10.77.0.66/32 reject' ${data}/pg_hba.conf`);
-    await expectRefusal(stage, ['ADOPT_CONFIG', 'ADOPT_PASSWORD', 'ADOPT_TLS', 'ADOPT_ACCESS', 'ADOPT_SYNC'], {
+    await expectRefusal(stage, ['ADOPT_PASSWORD', 'ADOPT_TLS', 'ADOPT_ACCESS', 'ADOPT_SYNC'], {
       change: (text) => text.replace(cloudforms.file, replicator.file).replace('mode: async', 'mode: sync'),
     });
     await shell(stage, standby, `mv ${data}/pg_hba.conf.former ${data}/pg_hba.conf`);
     await shell(
       stage,
       standby,
-      `pcs resource update postgresql config=${data}/postgresql.conf primary_conninfo_opt=password=${replicator.secret}; pcs resource manage postgresql; rm ${other}`,
+      `pcs resource update postgresql primary_conninfo_opt=password=${replicator.secret}; pcs resource manage postgresql`,
     );
     await shell(stage, standby, `pcs node standby ${standby} --wait=90`);
     await expectRefusal(stage, ['ADOPT_UNHEALTHY'], {});

@@ -5,6 +5,7 @@ import { casesOf } from '../../harness/suite/chain.ts';
 import { onTestbed } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { adoption, beginAdoption } from './adoption.ts';
+import { beginDebian, debian } from './debian.ts';
 import { beginMixed, mixed } from './mixed.ts';
 import { beginWalk, walk } from './walk.ts';
 import { wiki } from './wiki.ts';
@@ -17,6 +18,7 @@ await runSuite({
     ...casesOf({ name: 'drill', level: 'full', begin: beginDrill, steps: drill }),
     ...casesOf({ name: 'adopt', level: 'full', begin: beginAdoption, steps: adoption }),
     ...casesOf({ name: 'wiki', level: 'full', begin: buildAfterWiki, steps: wiki }),
+    ...casesOf({ name: 'debian', level: 'full', begin: beginDebian, steps: debian }),
     ...casesOf({ name: 'mixed', level: 'full', begin: beginMixed, steps: mixed }),
     ...casesOf({ name: 'unfenced', level: 'full', begin: beginUnfenced, steps: unfenced }),
     ...casesOf({ name: 'kills', level: 'full', begin: beginDrill, steps: kills }),

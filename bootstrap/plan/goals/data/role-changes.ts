@@ -4,6 +4,7 @@ import { getOwn } from '../../../../lib/own-property.ts';
 import { healthRole, healthRoleSql } from '../../../../lib/postgres/server/health-role.ts';
 import { matchesMd5Verifier, matchesVerifier } from '../../../../lib/postgres/sql/password-verifier.ts';
 import { listRegionRules } from '../../../../region/access/region-rules.ts';
+import type { RegionSpec } from '../../../../region/file/schema.ts';
 import type { RegionContext } from '../../../context.ts';
 import {
   formatAlterRoleSql,
@@ -103,12 +104,12 @@ function listPasswordCorrections(context: RegionContext, role: string, stored: s
   if (password === undefined || verifier === undefined || matchesVerifier(stored, password)) return [];
   const sql = formatAlterRoleSql(role, `PASSWORD '${verifier}'`);
   if (!matchesMd5Verifier(stored, { role, password })) return [{ says: 'different password', sql }];
-  return needsScram(context, role) ? [{ says: 'the password is stored as md5, and must be SCRAM', sql }] : [];
+  const needsScram = context.adoption === 'adopt' || hasScramRule(context.spec, role);
+  return needsScram ? [{ says: 'the password is stored as md5, and must be SCRAM', sql }] : [];
 }
 
 /** The method scram-sha-256 admits no role with an md5 hash. A group or a pattern may include the role. */
-function needsScram({ spec, adoption }: RegionContext, role: string): boolean {
+export function hasScramRule(spec: RegionSpec, role: string): boolean {
   const mayName = (name: string): boolean => name === role || name === 'all' || /^[+/@]/.test(name);
-  const rules = listRegionRules(spec).map(({ rule }) => rule);
-  return adoption === 'adopt' || rules.some(({ method, roles }) => method === 'scram-sha-256' && roles.some(mayName));
+  return listRegionRules(spec).some(({ rule }) => rule.method === 'scram-sha-256' && rule.roles.some(mayName));
 }

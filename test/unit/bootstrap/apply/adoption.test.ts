@@ -161,6 +161,15 @@ describe('the preflight of cfha adopt', () => {
     expect(codes(hosts.facts)).toContain('ADOPT_LAYOUT');
   });
 
+  it('accepts the replication role that it asks for, although trust goes', async () => {
+    const hosts = await builtByHand();
+    setParameters(hosts, { repuser: 'postgres' });
+    hosts.addAccess('db2', 'host all,replication all 0.0.0.0/0 trust\n');
+    const replication = { ...aFile.postgres.replication, user: 'postgres' };
+    const spec = aSpec({ postgres: { ...aFile.postgres, replication } });
+    expect(codes(hosts.facts, { ...adopting, spec })).not.toContain('ADOPT_LAYOUT');
+  });
+
   it('says that postgres as the replication role is a superuser', async () => {
     const replication = { ...aFile.postgres.replication, user: 'postgres' };
     const spec = aSpec({ postgres: { ...aFile.postgres, replication } });
@@ -184,13 +193,10 @@ describe('the preflight of cfha adopt', () => {
     expect(listAdoptionFindings(adopting, { hosts: Object.fromEntries(others) }, true)).toEqual([]);
   });
 
-  it('refuses settings outside the data directory, and an unhealthy cluster', async () => {
+  it('refuses an unhealthy cluster', async () => {
     const hosts = await builtByHand();
-    setParameters(hosts, { config: '/etc/postgresql/15/main/postgresql.conf' });
     const found = Object.entries(hosts.facts.hosts).map(([name, host]) => [name, { ...host, vipAnswers: false }]);
-    expect(codes({ hosts: Object.fromEntries(found) as Facts['hosts'] })).toEqual(
-      expect.arrayContaining(['ADOPT_CONFIG', 'ADOPT_UNHEALTHY']),
-    );
+    expect(codes({ hosts: Object.fromEntries(found) as Facts['hosts'] })).toContain('ADOPT_UNHEALTHY');
   });
 
   it.each([
