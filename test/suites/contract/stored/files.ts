@@ -43,8 +43,11 @@ const offeredDefaults = ['max_worker_processes'];
 /** Returns what must be read again. An empty mapping means the same as a missing one. */
 function selectLastingValues(spec: unknown, text: string): unknown {
   const offered = offeredDefaults.filter((key) => !text.includes(key));
+  // A role without this key keeps the login that an earlier release has given it.
+  const isDefaultLogin = (key: string, value: unknown): boolean =>
+    key === 'login' && value === true && !/login"?: *true/.test(text);
   return JSON.parse(JSON.stringify(spec), (key, value: unknown) =>
-    offered.includes(key) || JSON.stringify(value) === '{}' ? undefined : value,
+    offered.includes(key) || isDefaultLogin(key, value) || JSON.stringify(value) === '{}' ? undefined : value,
   );
 }
 
