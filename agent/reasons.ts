@@ -118,6 +118,8 @@ export const reasons = {
   LOGICAL_SLOTS_UNSUPPORTED: (r: { needs: string }) => `logical_slots=synchronised needs ${r.needs}`,
   LOGICAL_SLOTS_LOST: (r: { names: string }) =>
     `this new primary lacks logical slots of the former primary: ${r.names}. The subscribers of these slots have stopped: compare each subscriber's data with this region, then create its slot again`,
+  SLOTS_NOT_CARRIED: (r: { node: string; because: string }) =>
+    `the replication slots of ${r.node} cannot be copied to this node: ${r.because}`,
   LOGICAL_WAIT: (r: { peer: string; why: string }) =>
     `logical replication waits for the standby on ${r.peer}, which may still be promoted: ${r.why}`,
   LOGICAL_WAIT_PLACED: (r: { slots: string; place: string }) =>

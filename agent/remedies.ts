@@ -186,7 +186,9 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
   LOGICAL_SLOTS_UNSUPPORTED:
     'Upgrade PostgreSQL to 17, or set `logical_slots=keep`. Before 17 a subscriber stops after a failover ([why](decisions/0024-logical-replication-waits-for-standbys.md)).',
   LOGICAL_SLOTS_LOST:
-    'Compare each subscriber with the region, repair the differences, and create its slot again. The new primary was a standby that had not synchronised these slots. While the former primary still has the slots, `cfha switchover` back to that node also lets the subscribers continue.',
+    'Compare each subscriber with the region, repair the differences, and create its slot again. Then run `cfha confirm-loss`.',
+  SLOTS_NOT_CARRIED:
+    'Repair the cause in the message, run `cfha cleanup`, and switch over again; or drop a slot that has no consumer. `cfha switchover` was cancelled. Any other promotion continues, and `cfha status` names the lost slots.',
   LOGICAL_WAIT:
     'Fence or start the node in the message: subscribers outside the region receive no changes until then. Commits in the region do not wait for that node.',
   LOGICAL_WAIT_PLACED:

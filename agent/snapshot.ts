@@ -4,6 +4,7 @@ import type { SourceTablespace } from '../lib/postgres/data/base-backup.ts';
 import type { Lsn } from '../lib/postgres/wal/lsn.ts';
 import type { PostmasterStatus } from '../lib/postgres/server/pidfile.ts';
 import type { ServerStatus, StandbySender } from '../lib/postgres/server/queries.ts';
+import type { StoredSlot } from '../lib/postgres/slots/stored.ts';
 import type { SummarizerFiles } from '../lib/postgres/summarizer/rule.ts';
 import type { SessionFailure } from '../lib/postgres/client/failure.ts';
 import type { Settings } from '../lib/postgres/settings/config-files.ts';
@@ -125,6 +126,9 @@ export type AddressFacts = {
   readonly early?: readonly EarlyAddress[];
 };
 
+/** The result of this action's step `fetch slots`. `waiting`: some slots need the step `install slots`. */
+export type SlotFetch = { readonly state: 'done' | 'waiting' } | { readonly state: 'failed'; readonly because: string };
+
 /** All facts that a rule gets about the server, its files and the cluster. */
 export type Snapshot = {
   /** The running postmaster of the data directory; undefined if there is none. */
@@ -195,6 +199,9 @@ export type Snapshot = {
   readonly isJob?: boolean;
   /** The free and total space of the file system of pg_wal. Undefined: not queried. */
   readonly walDisk?: { readonly freeBytes: number; readonly bytes: number } | undefined;
+  /** The replication slots in the data directory. Undefined: it has none, or the mode has no replication. */
+  readonly slots?: readonly StoredSlot[];
+  readonly slotFetch?: SlotFetch;
   /** The rounds of an election: the texts of the files xlog_note.0, .1, … up to the first number that is missing. */
   readonly notes: readonly string[];
   /** The newest timeline in pg_wal. Undefined: not read, or none. */

@@ -77,6 +77,12 @@ export type Step =
       readonly limitMs: number;
       readonly must: boolean;
     }
+  /** Fetches these slots from the node `from`, and creates those that need no restart. See `Snapshot.slotFetch`. */
+  | { readonly do: 'fetch slots'; readonly from: string; readonly names: readonly string[]; readonly limitMs: number }
+  /** Writes the other fetched slots into the stopped server's data. Only with `must` does a failure fail the action. */
+  | { readonly do: 'install slots'; readonly must: boolean }
+  /** Marks these slots as a primary's (`primaryMark`). A failure does not fail the action. */
+  | { readonly do: 'mark slots'; readonly names: readonly string[] }
   /** Like `start server`, this step waits only a few seconds. The next snapshots show the rest of a long recovery. */
   | { readonly do: 'promote server' }
   /**
@@ -107,8 +113,10 @@ export type Step =
   | { readonly do: 'resume replay' }
   /** Changes postgresql.auto.conf, and reloads the server. A failure does not fail the action. */
   | SummarizerStep
-  /** Creates a slot. A failure does not fail the action. */
-  | { readonly do: 'create slot'; readonly name: string }
+  /** Creates a slot. `reservesWal`: it retains WAL before its first use. A failure does not fail the action. */
+  | { readonly do: 'create slot'; readonly name: string; readonly reservesWal?: true }
+  /** Sets the option `failover` of a logical slot. A failure does not fail the action. */
+  | { readonly do: 'enable slot failover'; readonly name: string }
   /**
    * Drops a slot if no client uses it. `evenActive`: ends the client's session first. A failure does not fail the
    * action.
@@ -209,11 +217,13 @@ export function describeStep(step: Step): string {
     case 'create slot':
     case 'drop slot':
     case 'renew slot':
+    case 'enable slot failover':
       return `${step.do} ${step.name}`;
     case 'preserve diverged WAL':
       return `preserve diverged WAL in kept/${step.folder}`;
     case 'fetch unsent WAL':
-      return `fetch unsent WAL from ${step.from}`;
+    case 'fetch slots':
+      return `${step.do} from ${step.from}`;
     case 'wait':
       return `wait ${step.ms} ms`;
     default:

@@ -135,6 +135,17 @@ export const attributes = {
     means:
       'with logical_slots=synchronised: logical slots with which subscribers can continue on this standby, separated by spaces',
   },
+  consumerSlots: {
+    name: (r) => `${r}-consumer-slots`,
+    lifetime: 'forever',
+    means:
+      'valid replication slots of the last primary, except those of the nodes: NAME or NAME:physical, separated by spaces',
+  },
+  lostSlots: {
+    name: (r) => `${r}-lost-slots`,
+    lifetime: 'forever',
+    means: 'slots that a new primary has lacked, in the form of consumer-slots, until cfha confirm-loss',
+  },
   obstacle: {
     name: (r) => `${r}-obstacle`,
     lifetime: 'reboot',

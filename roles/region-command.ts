@@ -1,7 +1,7 @@
 // The types and helpers shared by the commands that change a region. A command first prints a plan, then takes steps
 // until the region has the intended state.
 import type { Argv } from '../lib/host/processes/exec.ts';
-import type { NodeView, View } from '../lib/pacemaker/cib/region-view.ts';
+import { listConsumerSlots, type NodeView, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { holdsUpCommits } from '../lib/pacemaker/standbys.ts';
 import type { Mark } from '../lib/pacemaker/marks.ts';
 
@@ -181,8 +181,9 @@ export function describeStandbyStopWait(
 
 /**
  * Returns how long clients wait for a planned change of the primary. With more than two nodes, the standbys may first
- * compare their WAL to elect the next primary, which takes longer.
+ * compare their WAL to elect the next primary, which takes longer. So does a restart for logical slots.
  */
-export function describeRoleChangeWait({ nodes }: View): string {
-  return `${nodes.length > 2 ? 'up to about ten seconds' : 'about two seconds'}, and must reconnect`;
+export function describeRoleChangeWait(view: View): string {
+  const isSlower = view.nodes.length > 2 || listConsumerSlots(view).some(({ isLogical }) => isLogical);
+  return `${isSlower ? 'up to about ten seconds' : 'about two seconds'}, and must reconnect`;
 }

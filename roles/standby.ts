@@ -1,5 +1,6 @@
 // cfha standby and unstandby: stop and start PostgreSQL on a node for maintenance.
 import { isReader } from '../lib/pacemaker/node-roles.ts';
+import { describeSlotCarry, describeSlotResult, refuseSlotLoss } from './change/consumer-slots.ts';
 import { findFailedStart, findNewFailure, joinIfAllFailed } from './failed-step.ts';
 import {
   buildRefusal,
@@ -73,19 +74,27 @@ function planStandby(view: View, node: NodeView | undefined, name: string): Comm
   if (refusal !== undefined) return refusal;
   const stops = `PostgreSQL stops on ${node.name} until cfha unstandby ${node.name}`;
   if (findPrimaryNode(view) !== node) return { plan: [stops], wait: describeStandbyStopWait(view, node.name) };
+  return planPrimaryStandby(view, node, stops);
+}
+
+function planPrimaryStandby(view: View, node: NodeView, stops: string): CommandPlan {
   const next = findSuccessor(view, node.name);
   if (next === undefined)
     return buildRefusal(
       `${node.name} is the primary, and no standby streams from it`,
       'see cfha status for the remedy',
     );
-  return {
-    plan: [
-      `${listPromotableNodes(view).length > 2 ? 'a standby' : next.name} becomes the primary with all WAL of ${node.name}`,
-      stops,
-    ],
-    wait: describeRoleChangeWait(view),
-  };
+  const candidates = listStreamingSuccessors(view);
+  return (
+    refuseSlotLoss(view, candidates) ?? {
+      plan: [
+        `${listPromotableNodes(view).length > 2 ? 'a standby' : next.name} becomes the primary with all WAL of ${node.name}`,
+        ...describeSlotCarry(view, candidates),
+        stops,
+      ],
+      wait: describeRoleChangeWait(view),
+    }
+  );
 }
 
 /** A node stays in standby only if the command succeeds, because the region may have no other node left. */
@@ -104,11 +113,16 @@ function nextStandbyStep(view: View, progress: CommandProgress, name: string): C
 
 const readFailure = (step: CommandStep): readonly string[] => (step.do === 'end' && step.code === 1 ? step.says : []);
 
+function endInStandby(view: View, before: View, name: string): CommandStep {
+  const slots = findPrimaryNode(before) === findNode(before, name) ? describeSlotResult(view, before) : [];
+  return endCommand(0, `${name} is in standby; the primary is ${getNodeName(findPrimaryNode(view))}`, ...slots);
+}
+
 function waitForStandby(view: View, progress: CommandProgress, name: string): CommandStep {
   const primary = findPrimaryNode(view);
   const node = findNode(view, name);
   if (node?.standby === true && !isPostgresRunning(node) && isPrimary(view, primary))
-    return endCommand(0, `${name} is in standby; the primary is ${getNodeName(primary)}`);
+    return endInStandby(view, progress.before, name);
   const others = listPromotableNodes(progress.before).filter(
     (one) => one.online && !one.standby && one.name !== getNodeName(node),
   );

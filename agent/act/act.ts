@@ -18,6 +18,7 @@ import { executeRejoinJobStep } from './rejoin-job.ts';
 import { executeRejoinStep } from './rejoin.ts';
 import { endSessions, killOwnOrphans, executeSlotStep, runCheckpoint, resumeReplay, stopServer } from './server.ts';
 import { tidyPreparedFiles } from './recovery/prepared-files.ts';
+import { executeSlotFetch, executeSlotInstall, executeSlotMarking } from './recovery/slots.ts';
 import { executeSummarizerStep, pauseSummarizerBeforeStart } from './recovery/summarizer.ts';
 import { executeFetchStep } from './recovery/unsent-wal.ts';
 import { recordCommitWait } from '../records/commit-wait.ts';
@@ -55,6 +56,12 @@ export async function executeStep(step: Step, context: ActionContext, cache: Act
       return promoteServer(step, context, cache);
     case 'fetch unsent WAL':
       return executeFetchStep(step, context);
+    case 'fetch slots':
+      return executeSlotFetch(step, context, cache);
+    case 'install slots':
+      return executeSlotInstall(step, context, cache);
+    case 'mark slots':
+      return executeSlotMarking(step, context);
     case 'archive first segment':
       return archiveFirstSegment(context);
     case 'await primary':
@@ -79,6 +86,7 @@ export async function executeStep(step: Step, context: ActionContext, cache: Act
     case 'create slot':
     case 'drop slot':
     case 'renew slot':
+    case 'enable slot failover':
       return executeSlotStep(step, context);
     case 'recover server':
     case 'preserve diverged WAL':

@@ -69,6 +69,8 @@ function removePidFile({ call, user }: ActionContext): void {
  * write during a demotion, and a healthy standby receives the last WAL within a second.
  */
 const receiverWaitMs = 5000;
+/** A logical consumer may confirm only once a minute. Its slot keeps what it has not confirmed. */
+const logicalConsumerWaitMs = 500;
 const archiverWaitMs = 10_000;
 
 /**
@@ -83,14 +85,17 @@ async function buildShutdownBlockerTimers(
 ) {
   if (fastMs === 0) return [];
   const receivers = await findExternalReceivers(postmaster, buildSuperuserTarget(context), context.call);
-  const first = Math.min(receiverWaitMs, fastMs / 3);
+  // The signal is repeated, because a blocked WAL sender ends only at the second signal.
+  const endAfter = (waitMs: number, chosen: typeof receivers) =>
+    [0, 500, 1000, 2000].map((ms) => ({
+      ms: Math.min(waitMs, fastMs / 3) + ms,
+      call: () => endExternalReceivers(chosen).forEach((who) => ended.add(who)),
+    }));
+  const logical = receivers.filter(({ isLogical }) => isLogical);
   const archiverMs = Math.min(archiverWaitMs, fastMs / 2);
   return [
-    // The signal is repeated, because a blocked WAL sender ends only at the second signal.
-    ...[0, 500, 1000, 2000].map((ms) => ({
-      ms: first + ms,
-      call: () => endExternalReceivers(receivers).forEach((who) => ended.add(who)),
-    })),
+    ...endAfter(logicalConsumerWaitMs, logical),
+    ...endAfter(receiverWaitMs, receivers),
     { ms: archiverMs, call: () => endArchiver(postmaster).forEach((who) => ended.add(who)) },
     { ms: archiverMs + 2000, call: () => killArchiveCommands(postmaster) },
   ];
@@ -144,32 +149,40 @@ export async function resumeReplay(context: ActionContext): Promise<StepOutcome>
     : {};
 }
 
-/** The slot names need no escaping: rules/sync/slots.ts permits only lower-case letters, digits and underscores. */
-const slotSql = {
-  // Terminates the session that uses the slot, and waits up to 2 s for its end. The client takes several seconds to
-  // reconnect, so the slot is still free when the next statement drops it.
-  release: (name: string) =>
-    `select pg_terminate_backend(active_pid, 2000) from pg_replication_slots where slot_name = '${name}' and active`,
-  drop: (name: string) =>
-    `select pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_name = '${name}' and not active`,
-  create: (name: string) =>
-    `select pg_create_physical_replication_slot('${name}') where not exists (select from pg_replication_slots where slot_name = '${name}')`,
-} as const;
+type SlotStep = NamedStep<'create slot' | 'drop slot' | 'renew slot' | 'enable slot failover'>;
 
-const slotSqlByStep = {
-  'create slot': [slotSql.create],
-  'drop slot': [slotSql.drop],
-  'renew slot': [slotSql.drop, slotSql.create],
-} as const;
+/** The slot names need no escaping: the rules permit only lower-case letters, digits and underscores. */
+function listSlotStatements(step: SlotStep): readonly string[] {
+  const slot = `pg_replication_slots where slot_name = '${step.name}'`;
+  // The client takes several seconds to reconnect, so the slot is still free when the next statement drops it.
+  const release = `select pg_terminate_backend(active_pid), pg_sleep(0.5) from ${slot} and active`;
+  const drop = `select pg_drop_replication_slot(slot_name) from ${slot} and not active`;
+  const create = (reservesWal = false): string =>
+    `select pg_create_physical_replication_slot('${step.name}', ${String(reservesWal)}) where not exists (select from ${slot})`;
+  switch (step.do) {
+    case 'create slot':
+      return [create(step.reservesWal)];
+    case 'drop slot':
+      return step.evenActive === true ? [release, drop] : [drop];
+    case 'renew slot':
+      return [drop, create()];
+    case 'enable slot failover':
+      return [`ALTER_REPLICATION_SLOT "${step.name}" (FAILOVER true)`];
+  }
+}
 
-/** Creates, drops or recreates a replication slot. A failure is only a warning, and the next monitor tries again. */
-export async function executeSlotStep(
-  step: NamedStep<keyof typeof slotSqlByStep>,
-  context: ActionContext,
-): Promise<StepOutcome> {
-  const first = step.do === 'drop slot' && step.evenActive === true ? [slotSql.release] : [];
-  const statements = [...first, ...slotSqlByStep[step.do]].map((sql) => sql(step.name));
-  const answers = await query(buildSuperuserTarget(context), (rows) => statements[rows.length]);
+/** ALTER_REPLICATION_SLOT waits if a consumer has just taken the slot. */
+const alterSlotMs = 1000;
+
+/** Changes a replication slot. A failure is only a warning, and the next monitor tries again. */
+export async function executeSlotStep(step: SlotStep, context: ActionContext): Promise<StepOutcome> {
+  const statements = listSlotStatements(step);
+  const superuser = buildSuperuserTarget(context);
+  const target: ConnectionTarget =
+    step.do === 'enable slot failover'
+      ? { ...superuser, replication: 'database', connectMs: superuser.timeoutMs, timeoutMs: alterSlotMs }
+      : superuser;
+  const answers = await query(target, (rows) => statements[rows.length]);
   const failed = answers.find((answer) => 'failure' in answer);
   return failed === undefined
     ? {}

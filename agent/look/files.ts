@@ -7,6 +7,8 @@ import type { Process, ServerIdentity } from '../../lib/host/processes/processes
 import { asPathOwner, asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { parsePidFile, type PidFile } from '../../lib/postgres/server/pidfile.ts';
 import { findPostmaster } from '../../lib/postgres/server/shutdown.ts';
+import { listStoredSlots } from '../../lib/postgres/slots/stored.ts';
+import { isReplicated } from '../invocation.ts';
 import { rogueLockText } from '../rules/election/timeline-record.ts';
 import { restoresIncludes } from '../rules/settings/lost-includes.ts';
 import { parseLogicalWaitConf } from '../rules/sync/logical-wait.ts';
@@ -25,7 +27,7 @@ const maxElectionFiles = 1000;
 type TmpdirFiles = Pick<Snapshot, 'lock' | 'rogueLock' | 'ranAsStandby' | 'notes' | 'syncNames' | 'logicalWait'>;
 
 export type ServerFiles = TmpdirFiles &
-  Pick<Snapshot, 'standbySignal' | 'lostIncludes' | 'isConfigSettled' | 'configChangedAtMs'> & {
+  Pick<Snapshot, 'standbySignal' | 'slots' | 'lostIncludes' | 'isConfigSettled' | 'configChangedAtMs'> & {
     readonly pidFile: PidFile | undefined;
     /** The text of the password file. */
     readonly passfile: string;
@@ -39,11 +41,17 @@ export function readServerFiles(context: ActionContext): ServerFiles {
       pidFile: readPidFileFrom(pgdata),
       standbySignal: exists(`${pgdata}/standby.signal`),
       passfile: readPassfile(context),
+      ...readSlots(context),
       ...(mode === 'sync' ? { configChangedAtMs: readChangeTimeMs(config) } : {}),
     })),
     ...inTmpdir,
     ...(restoresIncludes(context.action, context.call) ? findLostIncludes(context, inTmpdir) : {}),
   };
+}
+
+function readSlots({ call }: ActionContext): Pick<Snapshot, 'slots'> {
+  const slots = isReplicated(call) ? listStoredSlots(call.parameters.pgdata) : [];
+  return slots.length === 0 ? {} : { slots };
 }
 
 export function readLostIncludes(context: ActionContext): readonly IncludedFile[] {

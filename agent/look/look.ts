@@ -19,6 +19,7 @@ import {
   type ServerStatus,
 } from '../../lib/postgres/server/queries.ts';
 import { query, type QueryResult, type ConnectionTarget } from '../../lib/postgres/client/session.ts';
+import type { SlotBundle } from '../../lib/postgres/slots/bundle.ts';
 import { findNewestWalTimeline } from '../../lib/postgres/wal/wal-files.ts';
 import { parameters as declared } from '../../meta/parameters.ts';
 import { addAddressFacts } from '../address/facts.ts';
@@ -38,7 +39,7 @@ import { isSlotSyncEnabled } from '../rules/sync/logical-wait.ts';
 import { needsFreshMembership, needsPeerRecords } from '../rules/sync/record-proof.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 import { buildAgentConnectionTarget } from './local-connection.ts';
-import { getServerStatus, type StatusQueryResult, type Snapshot } from '../snapshot.ts';
+import { getServerStatus, type SlotFetch, type StatusQueryResult, type Snapshot } from '../snapshot.ts';
 import { checkForLostSocket } from '../../lib/postgres/client/lost-socket.ts';
 
 /**
@@ -52,6 +53,9 @@ export type ActionCache = RecoveryMemory & {
   cib?: Cib;
   clusterFailure: string | undefined;
   isClusterRead: boolean;
+  slotFetch?: SlotFetch;
+  /** The slots that wait for the step `install slots`, and their node. */
+  fetchedSlots?: { readonly from: string; readonly bundle: SlotBundle };
   /**
    * The time when the last step ended, in ms of the monotonic clock. Before the first step: the time when the action
    * started.
@@ -77,6 +81,7 @@ export async function takeSnapshot(context: ActionContext, cache: ActionCache): 
     ...inspectWalSenders(session, postmaster),
     cluster: cache.cluster,
     clusterFailure: cache.clusterFailure,
+    ...(cache.slotFetch && { slotFetch: cache.slotFetch }),
     nowMs: timeOfDayMs(),
     remainingMs: Math.max(0, calculateWaitDeadline(context, cache) - monotonicMs()),
     ...(await readRejoinFacts(context, postmaster !== undefined)),

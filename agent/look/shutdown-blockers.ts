@@ -11,10 +11,12 @@ import { listKnownStandbys } from '../rules/sync/sync-names.ts';
  * A WAL receiver that is not a standby of this resource. `process`: the WAL sender on this node that serves the
  * receiver.
  */
-type ExternalReceiver = { readonly process: Process; readonly name: string };
+type ExternalReceiver = { readonly process: Process; readonly name: string; readonly isLogical: boolean };
 
 /** Selects the pid of each WAL sender, and the name of the receiver that it serves. Base backups are left out. */
-const walSendersSql = `select pid, application_name as name from pg_stat_replication where state <> 'backup'`;
+const walSendersSql = `select pid, application_name as name,
+ pid in (select active_pid from pg_replication_slots where slot_type = 'logical') as logical
+ from pg_stat_replication where state <> 'backup'`;
 
 /**
  * Returns the WAL receivers that are not standbys of this resource; returns none if the server does not answer. Call
@@ -30,10 +32,10 @@ export async function findExternalReceivers(
   );
   const rows = answer !== undefined && 'rows' in answer ? answer.rows : [];
   const peers = listKnownStandbys(call);
-  return rows.flatMap(({ pid, name }) => {
+  return rows.flatMap(({ pid, name, logical }) => {
     const process = typeof pid === 'number' ? findProcess(pid) : undefined;
     const known = typeof name !== 'string' || peers.has(name) || peers.has(name.toLowerCase());
-    return process?.parent === postmaster.pid && !known ? [{ process, name }] : [];
+    return process?.parent === postmaster.pid && !known ? [{ process, name, isLogical: logical === true }] : [];
   });
 }
 
@@ -41,7 +43,7 @@ export async function findExternalReceivers(
  * Ends the connections of WAL receivers outside the cluster, and returns a description of each receiver. These
  * receivers can get the missing WAL from the next primary.
  */
-export function endExternalReceivers(receivers: readonly ExternalReceiver[]): readonly string[] {
+export function endExternalReceivers(receivers: readonly Omit<ExternalReceiver, 'isLogical'>[]): readonly string[] {
   return receivers.flatMap(({ process, name }) => {
     const there = findProcess(process.pid)?.startTicks === process.startTicks;
     sendSignal(process, 'SIGTERM');

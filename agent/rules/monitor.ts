@@ -33,6 +33,7 @@ import {
   findRogueReason,
   findSuccessorReason,
 } from './election/rogue-primary.ts';
+import { enableSlotFailover, recordConsumerSlots } from './consumers/record.ts';
 import { dropLeftoverSlots, recordLogicalSlots, recordSynchronisedSlots, repairSlots } from './sync/slots.ts';
 import { hasHiddenStandbyStates, recordStandbys, awaitStandbys, type StandbyRecordPlan } from './sync/standbys.ts';
 import { hasUnloadedSyncNames, formatRepModeConf } from './sync/sync-names.ts';
@@ -110,10 +111,12 @@ function monitorRecordedPrimary(answer: ServerStatus, { snapshot, call }: RuleAr
     ...deleteStandbyObstacle(snapshot, call),
     ...setOwnAttribute(snapshot, call, { key: 'promoting', value: undefined }),
     ...withdrawPeerConsents(snapshot, call),
+    ...enableSlotFailover(answer, { snapshot, call }),
     ...recorded.steps,
     ...recordPrimaryPosition(answer, snapshot, call),
     ...repairSlots(answer, snapshot, call),
     ...recordLogicalSlots(answer, { snapshot, call }),
+    ...recordConsumerSlots({ snapshot, call }).steps,
     ...recordRestartEnd({ snapshot, call }),
   ];
   return lookAgainOrFinish({ ...recorded, steps }, answer, { snapshot, call });

@@ -28,7 +28,9 @@ import { buildSettingOverrides } from './settings/overrides.ts';
 import { hasAllPeerWal } from './election/wal-completeness.ts';
 import { disqualifyPeers, isEligibleDataStatus } from './sync/standby-record.ts';
 import { banRoguePrimary, findRogueReason } from './election/rogue-primary.ts';
-import { createMissingSlots, takeOverLogicalSlots } from './sync/slots.ts';
+import { createMissingSlots, takeOverLogicalSlots, type SlotCleanup } from './sync/slots.ts';
+import { fetchConsumerSlots, restartWithSlots } from './consumers/carry.ts';
+import { enableSlotFailover, recordConsumerSlots } from './consumers/record.ts';
 import { deleteReceiverStatus } from './stop.ts';
 
 export function promoteStandby(snapshot: Snapshot, call: AgentCall): Decision {
@@ -68,7 +70,9 @@ function refuseOrDelayPromotion(answer: ServerStatus, snapshot: Snapshot, call: 
   const incomplete = awaitDemotionWal(answer, snapshot, call);
   if (incomplete !== undefined) return incomplete;
   const refusal = findPromotionRefusal(answer, { snapshot, call });
-  return refusal === undefined ? undefined : exitAfter('generic', banThisNode({ snapshot, call }), refusal);
+  return refusal === undefined
+    ? fetchConsumerSlots({ snapshot, call })
+    : exitAfter('generic', banThisNode({ snapshot, call }), refusal);
 }
 
 type PromotionCandidate = { readonly answer: ServerStatus; readonly position: string };
@@ -106,7 +110,7 @@ function promoteCandidate({ answer, position }: PromotionCandidate, snapshot: Sn
   ];
   const baseline = setOwnAttribute(snapshot, call, { key: 'baseline', value: position });
   // This restart comes after all checks and records, because its recovery may outlast the action.
-  const repair = restartBeforePromotion(snapshot, call);
+  const repair = restartWithSlots({ snapshot, call }) ?? restartBeforePromotion(snapshot, call);
   if (repair === undefined) {
     // Only a promotion by a restart needs `baseline` beforehand (`resumePromotion`).
     const last = call.parameters.restart_on_promote
@@ -197,7 +201,7 @@ export function finishPromotion(snapshot: Snapshot, call: AgentCall): Decision {
   const isMarked = readAttribute(snapshot, call, { node: call.node, key: 'promoting' }) !== undefined;
   if (record.length > 0 && isMarked)
     return { ...lookAgainAfter(...record), otherwise: { exit: 'success', because: { code: 'TIMELINE_UNRECORDED' } } };
-  const slots = takeOverLogicalSlots(answer, { snapshot, call });
+  const slots = takeOverSlots(answer, { snapshot, call });
   const steps = [
     ...createMissingSlots(answer, call),
     ...record,
@@ -214,6 +218,16 @@ export function finishPromotion(snapshot: Snapshot, call: AgentCall): Decision {
     ...setOwnAttribute(snapshot, call, { key: 'status', value: 'PRI' }),
   ];
   return exitAfter('success', steps, slots.because);
+}
+
+/** Consumers cannot connect yet, so each slot is free to get the option `failover`. */
+function takeOverSlots(answer: ServerStatus | undefined, context: RuleArguments): SlotCleanup {
+  const synchronised = takeOverLogicalSlots(answer, context);
+  const dropped = synchronised.steps.flatMap((step) => (step.do === 'drop slot' ? step.name : []));
+  const consumers = recordConsumerSlots(context, dropped);
+  const steps = [...synchronised.steps, ...consumers.steps, ...enableSlotFailover(answer, context)];
+  const because = consumers.because ?? synchronised.because;
+  return because === undefined ? { steps } : { steps, because };
 }
 
 /**

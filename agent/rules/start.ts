@@ -19,6 +19,7 @@ import { startFormerPrimary } from './rejoin/former-primary.ts';
 import { awaitMonitorSql, findMonitorSqlFailure } from './monitor.ts';
 import { prepareDataForStart } from './rejoin/rejoin.ts';
 import { resetLogicalWait } from './sync/logical-wait.ts';
+import { markPrimarySlots } from './consumers/record.ts';
 import { dropLeftoverSlots } from './sync/slots.ts';
 import { formatRepModeConf } from './sync/sync-names.ts';
 import { readOwnDelaySeconds, recordReplayDelay } from './settings/replay-delay.ts';
@@ -130,9 +131,10 @@ function warnAboutMissingWal({ evidence }: Snapshot): Pick<Decision, 'because'> 
 export function prepareStandbyStart(snapshot: Snapshot, call: AgentCall): readonly Step[] {
   return [
     { do: 'make directories' },
-    // This step must come before standby.signal is written, because only the absence of that file shows that the data
+    // These two steps must come before standby.signal is written, because only the absence of that file shows that the data
     // were a primary's.
     ...lockRogueData({ snapshot, call }),
+    ...markPrimarySlots({ snapshot, call }),
     ...setOwnAttribute(snapshot, call, { key: 'status', value: 'STOP' }),
     ...setOwnAttribute(snapshot, call, { key: 'baseline', value: undefined }),
     ...banBeforeStart({ snapshot, call }),

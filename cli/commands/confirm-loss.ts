@@ -4,7 +4,7 @@ import { changeOptions } from '../options/shared.ts';
 
 export const confirmLossDeclaration = declareCommand({
   word: 'confirm-loss',
-  summary: 'Confirm that you have seen the commits which a failover has discarded',
+  summary: 'Confirm that you have seen the commits and slots which a failover has lost',
   group: 'roles',
   target: 'one node',
   effect: 'changes data',
@@ -12,7 +12,7 @@ export const confirmLossDeclaration = declareCommand({
   exitCodes: { 0: 'done, or nothing to do', 1: 'the record cannot be written', 2: 'refused; nothing was changed' },
   examples: [
     ['cfha confirm-loss --plan', 'list the discarded commits, and where their WAL is'],
-    ['cfha confirm-loss', 'end the line Discarded of cfha status, and its alert'],
+    ['cfha confirm-loss', 'end the line Discarded and the warning CHANGES_MISSED of cfha status'],
   ],
   forPair: {
     takes: [],

@@ -11,7 +11,10 @@ export const switchoverDeclaration = declareCommand({
   word: 'switchover',
   summary: 'Promote the standby with all WAL, and make the primary its standby',
   group: 'daily',
-  exitCodes: { ...regionChange.exitCodes, 3: 'done, but the old primary has crashed during its shutdown' },
+  exitCodes: {
+    ...regionChange.exitCodes,
+    3: 'done, but the old primary has crashed during its shutdown, or a replication slot is lost',
+  },
   options: {
     ...regionChange.options,
     ...lossOptions,

@@ -218,6 +218,22 @@ groups:
           summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: the password of the replication role or of a database’s owner expires within 14 days"
           description: "Run cfha status on a node of the region. The remedy: cfha explain PASSWORD_EXPIRES"
           runbook: docs/messages.md#PASSWORD_EXPIRES
+      - alert: CfhaChangesMissed
+        expr: "min by (region) (cfha_condition{condition=\"no_changes_missed\"}) == 0"
+        for: 60s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: a failover has lost a replication slot, so its consumer lacks changes"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain CHANGES_MISSED"
+          runbook: docs/messages.md#CHANGES_MISSED
+      - alert: CfhaSlotUnprotected
+        expr: "min by (region) (cfha_condition{condition=\"slots_protected\"}) == 0"
+        for: 60s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: a logical slot lacks the option `failover`, and its consumer has been reading it ever since"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain SLOT_UNPROTECTED"
+          runbook: docs/messages.md#SLOT_UNPROTECTED
       - alert: CfhaProblemChangeUnderWay
         expr: "max by (region) (cfha_problem{code=\"CHANGE_UNDER_WAY\"}) > 0"
         for: 300s

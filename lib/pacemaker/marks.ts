@@ -4,6 +4,7 @@ import { attributes } from '../../meta/attributes.ts';
 import type { Argv } from '../host/processes/exec.ts';
 import { getOwn } from '../own-property.ts';
 import { writeAttributeArgv, type AttributeWrite } from './attributes.ts';
+import type { Values } from './cib/element.ts';
 import type { View } from './cib/region-view.ts';
 import { switchoverAttribute } from './cib/site-role.ts';
 import { deleteConstraintArgv } from './cib/temporary-ban.ts';
@@ -43,6 +44,10 @@ export const recordMarkArgv = (mark: RecordedMark): Argv =>
 
 export const forgetMarkArgv = (mark: Pick<RecordedMark, 'kind' | 'on'>): Argv =>
   writeAttributeArgv({ ...locateRecord(mark), value: undefined });
+
+/** `values`: the permanent attributes of one node. */
+export const isMarkRecorded = (values: Values, kind: MarkKind): boolean =>
+  getOwn(values, locateRecord({ kind, on: '' }).name) !== undefined;
 
 export function listRecordedMarks(view: View): readonly RecordedMark[] {
   return view.nodes.flatMap(({ name: on, attributes: values }) =>

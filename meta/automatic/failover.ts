@@ -39,14 +39,14 @@ export const failoverActions = {
   },
   fetch_unsent_wal: {
     by: ['agent', 'watcher'],
-    does: 'copies the WAL that a crashed primary has not sent to the standby that is being promoted',
+    does: 'copies the WAL that a crashed primary has not sent, or the replication slots of one that has shut down, to the standby that is being promoted',
     page: 'concepts/failover.md#after-a-crash-the-unsent-wal-is-handed-over',
     trigger: 'a promotion while the last primary’s node is online; the watchers test their connection each minute',
     guard: 'that WAL begins with the standby’s own last pages',
     uses: {
       sessions: 1,
       time: '`cluster.wal_fetch_timeout`; in mode async, as long as WAL arrives, up to half the timeout of the promotion',
-      io: 'the unsent WAL; room for three more segments stays free',
+      io: 'the unsent WAL, or the WAL that the slots need; room for three more segments stays free',
     },
     remembers: 'one attempt for each promotion; none from a node that has failed the test for 30 s',
     record: 'journal',

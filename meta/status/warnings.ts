@@ -83,6 +83,21 @@ export const statusWarnings = {
     diagnosis: 'wal',
     isNodeLocal: true,
   },
+  CHANGES_MISSED: {
+    text: 'a failover has lost a replication slot, so its consumer lacks changes',
+    remedy:
+      'Load the data of the consumer again, or compare them; for a feed, run `cfha feed repair`. Then run `cfha confirm-loss`. See [Replication slots](operate/switchover.md#replication-slots).',
+    alert: {
+      condition: 'no_changes_missed',
+      drill: 'create a logical slot on PostgreSQL 16, and power the primary off',
+    },
+  },
+  SLOT_UNPROTECTED: {
+    text: 'a logical slot lacks the option `failover`, and its consumer has been reading it ever since',
+    remedy:
+      'Stop the consumer until the warning ends, or run `cfha switchover`: cfha sets the option as soon as the slot is free.',
+    alert: { condition: 'slots_protected', drill: 'create a subscription to PostgreSQL 17 without failover = true' },
+  },
   SLOT_NEARLY_LOST: {
     text: 'a replication slot is close to `max_slot_wal_keep_size`',
     remedy: 'Start the client of the slot, or raise the limit if the disk has room.',

@@ -55,21 +55,26 @@ export async function writeCheckpoint(view: View, world: PreparationWorld): Prom
   }
 }
 
-async function askWatcher(
-  primary: NodeView,
-  { exec, stopping }: PreparationWorld,
-): Promise<Omit<ShutdownAnswer, 'id'>> {
+/** Lets the watcher of a standby do in advance what the slots of consumers need. The promotion does the rest. */
+export async function prepareForSlots(standby: NodeView, world: PreparationWorld): Promise<void> {
+  const says = `clients continue while ${standby.name} prepares for the replication slots`;
+  const notice = setTimeout(() => world.report(says), noticeMs);
+  const { failure } = await askWatcher(standby, world).finally(() => clearTimeout(notice));
+  if (failure !== undefined) world.report(`${standby.name} is not prepared for the replication slots: ${failure}`);
+}
+
+async function askWatcher(server: NodeView, { exec, stopping }: PreparationWorld): Promise<Omit<ShutdownAnswer, 'id'>> {
   const id = String(timeOfDayMs());
   const request = (value: string | undefined) =>
-    writeAttribute({ ...shutdownRequestAttribute, node: primary.name, value }, exec);
+    writeAttribute({ ...shutdownRequestAttribute, node: server.name, value }, exec);
   await request(id);
   try {
     for (; !stopping(); await sleep(pollMs)) {
       const measurements = await readMeasurements(exec);
-      const reading = readTopic(measurements, primary, shutdownTopic);
+      const reading = readTopic(measurements, server, shutdownTopic);
       if ('value' in reading && reading.value.id === id) return reading.value;
-      const { failure } = getOwn(readEntries(measurements, primary), shutdownTopic.name) ?? {
-        failure: `no watcher answers on ${primary.name}`,
+      const { failure } = getOwn(readEntries(measurements, server), shutdownTopic.name) ?? {
+        failure: `no watcher answers on ${server.name}`,
       };
       if (failure !== undefined) return { failure, blockers: [] };
     }
@@ -79,7 +84,7 @@ async function askWatcher(
   }
 }
 
-/** On the primary's node. Returns why the checkpoint has not ended; undefined if it has. */
+/** On the server's node. Returns why the checkpoint has not ended; undefined if it has. */
 export async function writeOwnCheckpoint(
   view: View,
   { exec, stopping }: Omit<PreparationWorld, 'report'>,

@@ -11,7 +11,8 @@ import { buildRefusal, type CommandPlan, type Preparation } from '../region-comm
 import { backlogTopic, describeBacklog, type Backlog } from '../../status/judge/nodes/backlog.ts';
 import { testNodes, type PreparationWorld } from './successor-test.ts';
 import { refuseBlockedShutdown } from '../switchover/shutdown-blockers.ts';
-import { writeCheckpoint } from './checkpoint.ts';
+import { prepareForSlots, writeCheckpoint } from './checkpoint.ts';
+import { listUnsynchronisedSlots } from './consumer-slots.ts';
 
 /** How long the preparation waits for work that does not advance. */
 const maxIdleMs = 30_000;
@@ -27,7 +28,14 @@ export async function prepareShutdown(
   const refusal = (successor && (await awaitReplay(successor, world))) ?? (await testNodes(preparation, view, world));
   if (refusal !== undefined) return refusal;
   const blockers = await writeCheckpoint(view, world);
-  return successor && refuseBlockedShutdown(blockers);
+  const blocked = successor && refuseBlockedShutdown(blockers);
+  if (blocked === undefined) await prepareCandidates(preparation, view, world);
+  return blocked;
+}
+
+async function prepareCandidates({ candidates = [] }: Preparation, view: View, world: PreparationWorld): Promise<void> {
+  for (const standby of candidates)
+    if (listUnsynchronisedSlots(view, standby).length > 0) await prepareForSlots(standby, world);
 }
 
 async function awaitReplay(

@@ -84,8 +84,9 @@ async function recordResult(present: View, exec: Exec, { at, node, result }: Swi
 /** Returns why a scheduled switchover is cancelled; undefined in a healthy region. */
 export function findReasonToCancelSwitchover({ code, judgement }: RegionStatus): string | undefined {
   const { notWritable, problems, warnings } = judgement;
-  // A missing measurement is no evidence against the switchover, and a switchover is a way to restart the primary.
-  const objections = [...problems, ...warnings].filter((one) => !isUnknown(one) && one.code !== 'RESTART_PENDING');
+  // A missing measurement is no evidence against the switchover, and a switchover is the remedy for these warnings.
+  const remedied: readonly string[] = ['RESTART_PENDING', 'SLOT_UNPROTECTED'];
+  const objections = [...problems, ...warnings].filter((one) => !isUnknown(one) && !remedied.includes(one.code));
   return (code === 4 ? notWritable : objections[0])?.says;
 }
 

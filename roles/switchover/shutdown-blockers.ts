@@ -8,13 +8,15 @@ import { queryLocalServer } from '../../status/collect/server/local-query.ts';
 import { buildRefusal, type CommandPlan } from '../region-command.ts';
 
 // The query works with PostgreSQL 12 and later. The query lists each WAL receiver that has not replied for 30 s. For a
-// receiver that has not confirmed all sent WAL, the limit is 2 s.
+// receiver that has not confirmed all sent WAL, the limit is 12 s: pg_receivewal reports every 10 s. The shutdown does
+// not wait for a logical consumer.
 export const shutdownBlockersSql = `select pg_is_in_recovery() as in_recovery,
  (select count(*)::int from pg_ls_archive_statusdir() where name like '%.ready') as waiting,
  coalesce((select json_agg(json_build_array(application_name, pid, coalesce(client_addr::text, 'this node'),
    extract(epoch from clock_timestamp() - reply_time)::int)) from pg_stat_replication
-   where state <> 'backup' and (clock_timestamp() - reply_time > interval '30 s'
-     or (clock_timestamp() - reply_time > interval '2 s' and write_lsn is distinct from sent_lsn))), '[]')::text as silent`;
+   where state <> 'backup' and not exists (select from pg_replication_slots where active_pid = pid and slot_type = 'logical')
+   and (clock_timestamp() - reply_time > interval '30 s'
+     or (clock_timestamp() - reply_time > interval '12 s' and write_lsn is distinct from sent_lsn))), '[]')::text as silent`;
 
 /** The number of WAL files that an archiver usually copies in the 10 s that it gets during a shutdown. */
 const maxFilesArchivedAtShutdown = 10;

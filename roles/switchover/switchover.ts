@@ -21,8 +21,6 @@ import {
   findNode,
   findPrimaryNode,
   isStreaming,
-  listLogicalSlots,
-  listSynchronisedSlots,
   getAttribute,
   type NodeView,
   type View,
@@ -34,7 +32,13 @@ import { createBanArgv, deleteConstraintArgv } from '../../lib/pacemaker/cib/tem
 import { nodeChangeAdvice, parseNodeChangeId } from '../../lib/pacemaker/node-change.ts';
 import { listPromotableNodes } from '../../lib/pacemaker/standbys.ts';
 import { isReader } from '../../lib/pacemaker/node-roles.ts';
-import { isTrue } from '../../lib/pacemaker/cib/values.ts';
+import {
+  describeSlotCarry,
+  describeSlotResult,
+  listSlotsLeftBehind,
+  recordsHandover,
+  refuseSlotLoss,
+} from '../change/consumer-slots.ts';
 import { refuseBlockedShutdown } from './shutdown-blockers.ts';
 
 /** The ID of the constraint that forbids the promotion of the old primary. */
@@ -65,10 +69,7 @@ export function createSwitchoverCommand(
       const plan = planSwitchover(view, to);
       return blockers === undefined
         ? plan
-        : refuseIfShutdownBlocked(
-            refuseIfLogicalSlotsMissing(refuseIfTargetDamaged(plan, view, to), view, to),
-            blockers,
-          );
+        : refuseIfShutdownBlocked(refuseIfSlotsStay(refuseIfTargetDamaged(plan, view, to), view, to), blockers);
     },
     movesPrimary: () => true,
     stopsPrimary: () => true,
@@ -94,20 +95,9 @@ function refuseIfShutdownBlocked(plan: CommandPlan, blockers: readonly string[])
   return ('plan' in plan ? refuseBlockedShutdown(blockers) : undefined) ?? plan;
 }
 
-/**
- * Refuses a plan if the node to promote has not synchronised all logical slots of the primary. The subscribers of the
- * missing slots would stop.
- */
-function refuseIfLogicalSlotsMissing(plan: CommandPlan, view: View, to: string | undefined): CommandPlan {
+function refuseIfSlotsStay(plan: CommandPlan, view: View, to: string | undefined): CommandPlan {
   const target = findSwitchoverTarget(view, to);
-  const there = listSynchronisedSlots(view, target);
-  const missing = listLogicalSlots(view).filter((name) => !there.includes(name));
-  return 'plan' in plan && missing.length > 0
-    ? buildRefusal(
-        `subscribers would stop: ${getNodeName(target)} has not synchronised their logical slots: ${missing.join(', ')}`,
-        'let the subscribers run until their slots advance; drop a slot without a subscriber; or switch over anyway: cfha switchover --force',
-      )
-    : plan;
+  return ('plan' in plan && target !== undefined ? refuseSlotLoss(view, [target]) : undefined) ?? plan;
 }
 
 /**
@@ -125,11 +115,12 @@ function planSwitchover(view: View, to: string | undefined): CommandPlan {
   if (primary !== undefined && primary === target) return { nothing: `${primary.name} is the primary already` };
   return (
     firstDefined(...listSwitchoverRefusals(view, primary, target)) ??
-    buildSwitchoverPlan(view, getNodeName(primary), getNodeName(target))
+    buildSwitchoverPlan(view, getNodeName(primary), target)
   );
 }
 
-function buildSwitchoverPlan(view: View, old: string, target: string): CommandPlan {
+function buildSwitchoverPlan(view: View, old: string, successor: NodeView | undefined): CommandPlan {
+  const target = getNodeName(successor);
   const stays = demotesToStandby(view);
   return {
     plan: [
@@ -137,6 +128,7 @@ function buildSwitchoverPlan(view: View, old: string, target: string): CommandPl
       `${old} stops: its clients are disconnected, and its last WAL goes to ${target}`,
       stays ? `${old} starts as a standby` : `${old} stays stopped, because demote_to is not standby`,
       `${target} is promoted when it has all WAL of ${old}; otherwise ${old} is the primary again`,
+      ...describeSlotCarry(view, successor === undefined ? [] : [successor]),
       `${view.vip?.address ?? 'the virtual IP'} moves to ${target}`,
     ],
     wait: describeRoleChangeWait(view),
@@ -341,9 +333,10 @@ function endWithLossReport(view: View, { old, target }: SwitchedNodes, progress:
     ? `${progress.emptiesUnlogged === true ? loggedDataMessage : losslessMessage}: the WAL of ${old} ended with the record at ${ended}, and ${target} had WAL up to ${position} at its promotion`
     : `${describeUnprovenEnd(progress.before, target)}: ${old} did not record the end of its WAL`;
   const record = { from: old, to: target, ended, position, proven };
-  // Only with these parameters does a clean shutdown record the end, so that a missing record means a crash.
-  const isProofDue = demotesToStandby(view) && !isTrue(view.parameters['restart_on_promote']);
-  return { do: 'end', code: proven || !isProofDue ? 0 : 3, says: [`${target} is the primary`, proof], record };
+  // Where a clean shutdown records the end, a missing record means a crash.
+  const isWhole = (proven || !recordsHandover(view)) && listSlotsLeftBehind(view, progress.before).length === 0;
+  const says = [`${target} is the primary`, proof, ...describeSlotResult(view, progress.before)];
+  return { do: 'end', code: isWhole ? 0 : 3, says, record };
 }
 
 function describeUnprovenEnd(before: View, target: string): string {

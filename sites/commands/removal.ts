@@ -9,7 +9,7 @@ import { recordWithoutExtension } from '../gate/gate.ts';
 import { runProgram, stopUnitIfKnown } from '../site/programs.ts';
 import { evidenceFile, jobsByScriptName } from '../paths.ts';
 import { gateRecordFile } from '../gate/record.ts';
-import { retentionSlotName } from '../wal-retention/policy.ts';
+import { retentionSlotName } from '../../meta/consumer-slots.ts';
 import {
   gateUnitName,
   listPossibleHostFiles,

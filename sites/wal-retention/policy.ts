@@ -12,9 +12,8 @@ import {
 } from '../../lib/postgres/client/row.ts';
 import { formatLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { formatSize } from '../../lib/units/size.ts';
+import { retentionSlotName } from '../../meta/consumer-slots.ts';
 import type { LogLine } from '../rules/facts.ts';
-
-export const retentionSlotName = 'cfha_global';
 
 /**
  * The state of the slot that retains WAL for the other site, with the settings and LSNs that decide how far the slot

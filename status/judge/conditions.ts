@@ -40,6 +40,7 @@ import {
   findUnprovedFencing,
   proofConditionName,
 } from './fencing/drills.ts';
+import { findMissedChanges, findUnprotectedSlots } from './cluster/consumers.ts';
 import { findFencingProblems, findFencingWarnings } from './fencing/problems.ts';
 import type { Problem, Warning } from './finding.ts';
 import { backlogTopic, findSlowReplays } from './nodes/backlog.ts';
@@ -149,6 +150,8 @@ export const upkeepConditions: readonly Condition<Region, Warning>[] = [
   { name: 'returns_continue', find: ({ view }) => findReturnWarnings(view) },
   { name: 'no_network_program_failed', find: findUnguardedAddresses, needs: ['measurements'] },
   { name: 'no_connection_reset_failed', find: findResetWarnings, needs: ['measurements'] },
+  { name: 'no_changes_missed', find: ({ view }) => findMissedChanges(view) },
+  { name: 'slots_protected', find: ({ view }) => findUnprotectedSlots(view), needs: ['primary'] },
   { name: 'no_feed_repair_failed', find: findFeedServiceWarnings, needs: ['measurements'] },
   { name: 'fencing_levels_work', find: (region) => findFencingWarnings(region.view, region), topic: deviceTestsTopic },
 ];

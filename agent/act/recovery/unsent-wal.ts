@@ -15,8 +15,8 @@ import { buildSuperuserTarget } from '../server.ts';
 
 type FetchStep = NamedStep<'fetch unsent WAL'>;
 
-function findEndpoint({ from }: FetchStep, { call }: ActionContext): WalEndpoint {
-  const { peers, secret } = createMembersReader(call.node)();
+export function findEndpoint(from: string, ownNode: string): WalEndpoint {
+  const { peers, secret } = createMembersReader(ownNode)();
   const peer = peers.find(({ name }) => isSameNode(name, from));
   if (peer === undefined) throw new OperationalError('corosync.conf lacks that node');
   return { host: peer.hosts[0], port: unsentWalPort, secret };
@@ -53,7 +53,7 @@ export async function executeFetchStep(step: FetchStep, context: ActionContext):
   const node = step.from;
   const { signal, watch } = createLimit(step, context);
   try {
-    const endpoint = findEndpoint(step, context);
+    const endpoint = findEndpoint(node, context.call.node);
     const standby = describeStandby(step, context);
     const bytes = await appendWal(standby, (request) => watch(requestWal(request, endpoint, signal)));
     if (bytes > 0 && standby.replayed < standby.received)

@@ -7,6 +7,7 @@ import { calculateElapsedMs, exitAfter, lookAgainAfter, type Decision } from '..
 import type { Snapshot } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
 import { setOwnAttribute } from '../attributes.ts';
+import { recordLastConsumerSlots } from '../consumers/record.ts';
 import { findMissingDemotionWal } from './eligibility.ts';
 import { banThisNode, electPeer } from '../promotion-score.ts';
 
@@ -23,15 +24,16 @@ const pollMs = 50;
 const refusalReserveMs = 3000;
 
 /**
- * Returns the step that publishes the end of WAL of a primary after its clean shutdown. After a crash, the step deletes
- * the end of WAL that was published earlier.
+ * Returns the steps that publish the end of WAL and the slots of a primary after its clean shutdown. After a crash, they
+ * delete the end of WAL that was published earlier.
  */
 export function publishHandover(snapshot: Snapshot, call: AgentCall): readonly Step[] {
   const at = snapshot.cleanShutdown === true ? snapshot.shutdownAt : undefined;
-  return setOwnAttribute(snapshot, call, {
-    key: 'handover',
-    value: at === undefined ? undefined : formatLsnDigits(at),
-  });
+  const value = at === undefined ? undefined : formatLsnDigits(at);
+  return [
+    ...recordLastConsumerSlots({ snapshot, call }),
+    ...setOwnAttribute(snapshot, call, { key: 'handover', value }),
+  ];
 }
 
 /**

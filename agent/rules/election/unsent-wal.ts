@@ -1,23 +1,23 @@
 // Lets a promotion begin with the WAL that the last primary has written and not sent. No commit is then lost, and that
 // node needs no rewind. docs/decisions/0072
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
-import { defaultFetchSeconds, parseWalSources } from '../../../meta/wal/unsent.ts';
+import { defaultFetchSeconds } from '../../../meta/wal/unsent.ts';
 import type { RuleArguments } from '../../decision.ts';
 import { listPeers } from '../../invocation.ts';
 import { isTurnedOffIn } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
 import { findNode, readAttribute } from '../attributes.ts';
+import { listFileSources } from '../consumers/record.ts';
 import { readAcceptedLoss } from './lag.ts';
 import { hasAllPeerWal } from './wal-completeness.ts';
 
-/** The watcher names its own node in `walSources`. Without a watcher the agent promotes at once, as `pgsql` does. */
-const listSources = ({ snapshot, call }: RuleArguments): readonly string[] =>
-  parseWalSources(readAttribute(snapshot, call, { node: call.node, key: 'walSources' }));
-
-/** In mode async that WAL has acknowledged commits, which a restart of the last primary would keep. */
+/**
+ * In mode async that WAL has acknowledged commits, which a restart of the last primary would keep. Without a watcher
+ * the agent promotes at once, as `pgsql` does.
+ */
 function isRequired(context: RuleArguments): boolean {
   const { snapshot, call } = context;
-  if (call.parameters.rep_mode !== 'async' || !listSources(context).includes(call.node)) return false;
+  if (call.parameters.rep_mode !== 'async' || !listFileSources(context).includes(call.node)) return false;
   return readAcceptedLoss(snapshot, call) < 0 && !hasAllPeerWal(context);
 }
 
@@ -30,7 +30,7 @@ function findSource(context: RuleArguments): string | undefined {
   if (call.parameters.restart_on_promote || isTurnedOffIn(snapshot, 'fetch_unsent_wal')) return undefined;
   return listPeers(call).find(
     (node) =>
-      (listSources(context).includes(node) || isRequired(context)) &&
+      (listFileSources(context).includes(node) || isRequired(context)) &&
       findNode(snapshot, node)?.online === true &&
       readAttribute(snapshot, call, { node, key: 'dataStatus' }) === 'LATEST' &&
       readAttribute(snapshot, call, { node, key: 'handover' }) === undefined,

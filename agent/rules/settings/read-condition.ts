@@ -24,6 +24,7 @@ const settingsReadConditions: Readonly<Record<string, SettingsReadCondition>> = 
     (call.parameters.restart_on_promote ||
       isServerStopped(snapshot) ||
       isReplayPaused(snapshot) ||
+      snapshot.slotFetch?.state === 'waiting' ||
       isArchiveUnresponsive('promote', snapshot, call)),
   monitor: (snapshot, call) =>
     !call.probe &&

@@ -1,12 +1,14 @@
 // Creates the replication slots of the other nodes on the primary, and drops leftover ones on a standby. See
 // docs/decisions/0010 (section "Slots") and docs/decisions/0018.
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
+import { slotNamePattern } from '../../../lib/postgres/slots/stored.ts';
 import { listPeers, type AgentCall } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
 import type { Reason } from '../../reasons.ts';
 import { findPromotedNode, type Snapshot } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
 import { findNode, setAttribute, readAttribute, setOwnAttribute } from '../attributes.ts';
+import { listOutdatedSlots } from '../consumers/record.ts';
 import { readAcceptedLoss } from '../election/lag.ts';
 import { buildSlotName } from '../settings/primary-conninfo.ts';
 
@@ -74,16 +76,19 @@ export type SlotCleanup = { readonly steps: readonly Step[]; readonly because?: 
 
 /**
  * Returns the steps that drop leftover slots on a standby. A former primary leaves two kinds: the physical slots for
- * the other nodes, and logical slots that no client reads.
+ * the other nodes, and the slots of its consumers.
  */
 export function dropLeftoverSlots(answer: ServerStatus, { snapshot, call }: RuleArguments): SlotCleanup {
-  const strays = listLogicalSlotsToDrop(answer, { snapshot, call }).filter((name) => slotNamePattern.test(name));
-  const sameNameSlots = listConflictingLogicalSlots(answer, { snapshot, call }).filter(
-    (name) => !strays.includes(name),
+  const outdated = listOutdatedSlots({ snapshot, call });
+  const strays = listLogicalSlotsToDrop(answer, { snapshot, call }).filter(
+    (name) => slotNamePattern.test(name) && !outdated.includes(name),
   );
+  const conflicting = listConflictingLogicalSlots(answer, { snapshot, call }).filter((name) => !strays.includes(name));
   const steps: readonly Step[] = [
     ...[...listLeftoverPeerSlots(answer, call), ...strays].map((name) => ({ do: 'drop slot', name }) as const),
-    ...sameNameSlots.map((name) => ({ do: 'drop slot', name, evenActive: true }) as const),
+    ...[...new Set([...outdated, ...conflicting])].map(
+      (name) => ({ do: 'drop slot', name, evenActive: true }) as const,
+    ),
   ];
   if (strays.length === 0) return { steps };
   const why = call.parameters.logical_slots === 'drop' ? 'logical_slots=drop' : 'the disk is nearly full';
@@ -181,12 +186,6 @@ export function takeOverLogicalSlots(answer: ServerStatus | undefined, { snapsho
   ];
   return names === '' ? { steps } : { steps, because: { code: 'LOGICAL_SLOTS_LOST', names } };
 }
-
-/**
- * The slot names that PostgreSQL accepts.
- * https://www.postgresql.org/docs/current/warm-standby.html#STREAMING-REPLICATION-SLOTS
- */
-const slotNamePattern = /^[a-z0-9_]{1,63}$/;
 
 /** Returns the first node with an invalid or duplicate slot name, and the reason; undefined if there is none. */
 export function findSlotNameProblem(call: AgentCall): { readonly node: string; readonly why: string } | undefined {

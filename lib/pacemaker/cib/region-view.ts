@@ -6,6 +6,7 @@ import { isSameNode } from '../node-name.ts';
 import { findReadersVip, type ReadersVip } from '../placement/readers-vip.ts';
 import { buildReaderConstraintId, isReader, type Reader } from '../node-roles.ts';
 import { attributes, type AttributeKey } from '../../../meta/attributes.ts';
+import { parseConsumerSlots, type ConsumerSlot } from '../../../meta/consumer-slots.ts';
 import { asyncmonFailureExplanation } from '../../../meta/watcher.ts';
 import { OperationalError, type Result } from '../../host/processes/exec.ts';
 import { getOwn } from '../../own-property.ts';
@@ -267,6 +268,16 @@ export function listLogicalSlots(view: View): readonly string[] {
  */
 export function listSynchronisedSlots(view: View, node: NodeView | undefined): readonly string[] {
   return (getAttribute(view, node, 'synchronisedSlots') ?? '').split(' ').filter(Boolean);
+}
+
+/** Returns the slots that programs outside the cluster have on the primary. */
+export function listConsumerSlots(view: View): readonly ConsumerSlot[] {
+  return parseConsumerSlots(getAttribute(view, findPrimaryNode(view), 'consumerSlots'));
+}
+
+/** Returns the slots that failovers have lost since the last `cfha confirm-loss`. */
+export function listLostSlots(view: View): readonly ConsumerSlot[] {
+  return view.nodes.flatMap((node) => parseConsumerSlots(getAttribute(view, node, 'lostSlots')));
 }
 
 export function getNodeName(node: NodeView | undefined): string {

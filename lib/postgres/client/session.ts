@@ -75,8 +75,11 @@ export type ConnectionTarget = {
   readonly onNotice?: (state: string) => void;
   /** Closes the connection, also during the login. */
   readonly signal?: AbortSignal;
-  /** Set for a session that takes replication commands instead of SQL. The data of such a command are discarded. */
-  readonly replication?: { readonly onWarning: (message: string) => void };
+  /**
+   * Set for a session that takes replication commands instead of SQL. The data of such a command are discarded.
+   * `database`: the session logs in by the rules of its database, as a logical consumer does.
+   */
+  readonly replication?: { readonly onWarning: (message: string) => void } | 'database';
 };
 
 export type Row = Readonly<Record<string, unknown>>;
@@ -215,10 +218,10 @@ async function connectClient(
     types: { getTypeParser: selectColumnReader },
     stream: () => socket,
     ssl: selectTls(target),
-    ...(target.replication && { replication: 'true' }),
+    ...(target.replication && { replication: target.replication === 'database' ? 'database' : 'true' }),
   });
   client.on('notice', ({ message = '', code = '' }) => {
-    target.replication?.onWarning(message);
+    if (typeof target.replication === 'object') target.replication.onWarning(message);
     target.onNotice?.(code);
   });
   client.on('notification', () => target.onNotification?.());

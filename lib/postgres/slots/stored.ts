@@ -31,6 +31,7 @@ export type StoredSlot = SlotState & { readonly isOfPrimary: boolean };
  */
 export const primaryMark = 'cfha_primary';
 
+/** The slot names that PostgreSQL accepts. */
 export const slotNamePattern = /^[a-z0-9_]{1,63}$/;
 
 const magic = 0x1051ca1;

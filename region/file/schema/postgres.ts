@@ -50,7 +50,7 @@ const replicationSchema = mapping({
   ),
   logical_slots: key(
     oneOf(['local', 'synchronised']).default('local'),
-    'with `synchronised` (`version` 17 or later) standbys synchronise the logical slots created with the option `failover`, which then survive a failover',
+    'with `synchronised` (`version` 17 or later) standbys synchronise the logical slots, which then also survive an unplanned failover',
     'synchronised if `version` is 17 or later and `settings` has `wal_level: logical`; else local',
   ),
   user: key(replicationRoleName, 'role that standbys connect with; postgres is meant for an adopted cluster'),

@@ -11,7 +11,7 @@ import {
   readSlotBundle,
   readWholeSegment,
 } from '../../../lib/postgres/slots/bundle.ts';
-import { installSlots } from '../../../lib/postgres/slots/install.ts';
+import { installSlots, stageOldSegments } from '../../../lib/postgres/slots/install.ts';
 import { listStoredSlots } from '../../../lib/postgres/slots/stored.ts';
 import { asServiceUser } from '../../../lib/host/files/as-owner.ts';
 import { startPrimary, startStandby, untilReplayed, type World } from '../../harness/backup/servers.ts';
@@ -28,12 +28,18 @@ async function switchOver(primary: Instance, standby: Instance): Promise<readonl
     { data: standby.data, user },
   ];
   await untilReplayed(primary, standby);
+  const fetchSegment = (name: string) => Promise.resolve(Buffer.concat([...readWholeSegment(from, name)]));
+  await stageOldSegments(
+    readSlotBundle(from, () => true),
+    to,
+    fetchSegment,
+  );
   await stop(primary, 'fast');
   const configured = asServiceUser(user, () => readConfiguredValues({ ...to, config: `${to.data}/postgresql.conf` }));
   const bundle = parseSlotBundle(formatSlotBundle(readSlotBundle(from, () => true)));
   const rest = await adoptSlots(bundle, { ...to, configured, superuser: loginAt(standby) });
   await stop(standby, 'fast');
-  await installSlots(rest, to, (name) => Promise.resolve(Buffer.concat([...readWholeSegment(from, name)])));
+  await installSlots(rest, to, fetchSegment);
   await start(standby);
   assert(await promote(standby));
   return rest.slots.map(({ name }) => name);

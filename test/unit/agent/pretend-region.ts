@@ -260,6 +260,10 @@ function after(step: Step, s: Snapshot): Snapshot {
     case 'open addresses':
     case 'continue promotion':
     case 'fetch unsent WAL':
+    case 'fetch slots':
+    case 'install slots':
+    case 'mark slots':
+    case 'enable slot failover':
     case 'archive first segment':
     case 'await primary':
     case 'end sessions':

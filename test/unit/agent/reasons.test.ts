@@ -110,6 +110,7 @@ const samples: { readonly [C in Code]: Sample<C> } = {
   ELECTED: [{ position: lsn }, lsn],
   OUTVOTED: [{ position: lsn, best: '2F/40000000' }, lsn, '2F/40000000'],
   HANDOVER_INCOMPLETE: [{ node, end: lsn, position: lsn }, node, lsn],
+  SLOTS_NOT_CARRIED: [{ node: 'db2', because: long }, 'db2'],
   WAL_FETCHED: [{ node: 'db2', bytes: 4096 }, '4096'],
   WAL_NOT_FETCHED: [{ node: 'db2', because: long, isKept: true }, 'db2'],
   PROMOTING: [{ position: lsn, loss: long }, lsn],

@@ -1,4 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
+import { putIntoStandby } from '../../../roles/standby.ts';
 import { createSwitchoverCommand } from '../../../roles/switchover/switchover.ts';
 import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { aView, play, primary, standby, withNode } from './pretend-view.ts';
@@ -57,17 +58,22 @@ describe('cfha switchover, before', () => {
     expect(plan).toMatchObject({ refused: expect.stringMatching(because), todo: expect.stringMatching(/./) });
   });
 
-  it('refuses if a subscriber would find no slot, unless that is accepted', () => {
-    const nodes = (there: string) => [
-      primary('db1', { attributes: { 'pg-logical-slots': 'feed other' } }),
-      standby('db2', { attributes: { 'pg-data-status': 'STREAMING|ASYNC', 'pg-synchronised-slots': there } }),
-    ];
+  it('refuses if a consumer would find no slot, unless that is accepted', () => {
+    const plan = (command: typeof verb, attributes: Readonly<Record<string, string>>) => {
+      const db1 = primary('db1', { attributes: { 'pg-consumer-slots': 'feed other' } });
+      const db2 = standby('db2', { attributes: { 'pg-data-status': 'STREAMING|ASYNC', ...attributes } });
+      return JSON.stringify(command.plan(aView({ nodes: [db1, db2] })));
+    };
     const careful = createSwitchoverCommand(undefined, until, []);
-    expect(careful.plan(aView({ nodes: nodes('other') }))).toMatchObject({
-      refused: expect.stringMatching(/db2 .*: feed$/),
-    });
-    expect(careful.plan(aView({ nodes: nodes('feed other') }))).toHaveProperty('plan');
-    expect(createSwitchoverCommand(undefined, until).plan(aView({ nodes: nodes('') }))).toHaveProperty('plan');
+    expect(plan(careful, { 'pg-synchronised-slots': 'other' })).toMatch(
+      /"refused".*db2 cannot get the replication slots feed,/,
+    );
+    expect(plan(careful, { 'pg-synchronised-slots': 'feed other' })).toMatch(/feed, other move to the new primary"/);
+    expect(plan(careful, { 'pg-wal-sources': 'db1 db2' })).toMatch(
+      /feed, other move to the new primary, which restarts/,
+    );
+    expect(plan(createSwitchoverCommand(undefined, until), {})).toMatch(/"plan".*feed, other stay behind/);
+    expect(plan(putIntoStandby('db1'), {})).toMatch(/"refused".*db2 cannot get the replication slots/);
   });
 
   it('takes its own constraint, left by one that was killed, for its own', () => {

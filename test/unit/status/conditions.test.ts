@@ -336,3 +336,17 @@ it.each([
   const { status } = record({ cib: [recorded, xml], facts: { local: { ...primaryState, slots } } }).state;
   expect(/^Feed: .*failover to db2 would lose/m.test(formatStatus(status))).toBe(isSaid);
 });
+
+it.each([
+  ['lostSlots', 'keep', /lost the replication slots cdc, streamer,[^]*cfha confirm-loss/],
+  ['consumerSlots', 'synchronised', /would lose the replication slots cdc: /],
+  ['consumerSlots', 'keep', undefined],
+] as const)('with the attribute %s and logical_slots=%s, warns of %s', (key, mode, warning) => {
+  const name = attributes[key].name('postgresql');
+  const xml = editCib(
+    nodeAttribute({ node: 'db1', name, lifetime: 'forever', value: 'cdc streamer:physical' }),
+  ).replace(/<nvpair [^>]*name="rep_mode"/, `<nvpair id="slots" name="logical_slots" value="${mode}"/>$&`);
+  const { state } = record({ cib: [recorded, xml] });
+  expect(state.status.code).toBe(warning === undefined ? 0 : 3);
+  expect(formatStatus(state.status).replaceAll(/\s+/g, ' ')).toMatch(warning ?? /To do: nothing/);
+});

@@ -1,9 +1,10 @@
 // Offers this node's WAL, and tells the agent whose WAL it can fetch. So no promotion in mode sync waits for a closed
 // port. The node's own name tells the agent that a watcher runs, which would restart a failed primary.
-import { monotonicMs } from '../../../lib/host/clock.ts';
+import { monotonicMs, timeOfDayMs } from '../../../lib/host/clock.ts';
 import { formatErrorMessage } from '../../../lib/host/system-error.ts';
 import { findNode, getAttribute } from '../../../lib/pacemaker/cib/region-view.ts';
 import { createMembersReader, type Members } from '../../../lib/pacemaker/corosync/members.ts';
+import { removeStageOlderThan } from '../../../lib/postgres/slots/install.ts';
 import { greetWalServer } from '../../../lib/postgres/wal/unsent/channel.ts';
 import { attributes } from '../../../meta/attributes.ts';
 import { parseWalSources, unsentWalPort } from '../../../meta/wal/unsent.ts';
@@ -15,6 +16,8 @@ import { createWalOffer } from './offer.ts';
 import { judgeSources, type Failure } from './sources.ts';
 
 const greetingMs = 5000;
+/** How long WAL that was fetched for slots waits for its switchover. */
+const stagedWalMs = 600_000;
 
 /** Returns why the node does not answer, by the name of each online node; undefined for one that answers. */
 async function greetPeers(
@@ -54,12 +57,13 @@ export function createUnsentWalTask(): Actor<WalSources> {
     isUrgent: () => failures.size > 0,
     act: async (context) => {
       const members = (readMembers ??= createMembersReader(context.node))();
-      await offer.renew(members, context);
+      const owner = await offer.renew(members, context);
       const answers = await greetPeers(members, context);
       const judged = judgeSources({ sources: readSources(context), failures }, answers, monotonicMs());
       ({ failures } = judged);
       const own = members.own.name.toLowerCase();
       await publishSources([...new Set([own, ...judged.sources])].toSorted(), context);
+      removeStageOlderThan(timeOfDayMs() - stagedWalMs, owner);
       return { unreachable: judged.unreachable };
     },
     withdraw: (context) => {

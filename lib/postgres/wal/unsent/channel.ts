@@ -1,4 +1,4 @@
-// Carries WAL between two nodes: HTTP in TLS, with a key that only the cluster's nodes have.
+// Carries WAL and replication slots between two nodes: HTTP in TLS, with a key that only the cluster's nodes have.
 import { createHmac } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Server } from 'node:https';
@@ -36,14 +36,28 @@ function parsePath(path: string): WalRequest {
 export type WalService = Readonly<{
   secret: Buffer;
   read: (request: WalRequest) => Iterable<Buffer>;
+  /** Returns the text of a `SlotBundle`. */
+  readSlots: () => string;
+  readSegment: (name: string) => Iterable<Buffer>;
   log: (line: string) => void;
 }>;
 
+const slotsPath = '/slots';
+const segmentPath = '/segment/';
+
+function readContent(url: string, service: WalService): Iterable<Buffer> {
+  if (url === '/') return [];
+  if (url === slotsPath) return [Buffer.from(service.readSlots())];
+  return url.startsWith(segmentPath)
+    ? service.readSegment(url.slice(segmentPath.length))
+    : service.read(parsePath(url));
+}
+
 async function answer({ url = '' }: IncomingMessage, response: ServerResponse, service: WalService): Promise<void> {
   try {
-    await pipeline(url === '/' ? [] : service.read(parsePath(url)), response);
+    await pipeline(readContent(url, service), response);
   } catch (error) {
-    service.log(`a request for unsent WAL has failed: ${formatErrorMessage(error)}`);
+    service.log(`a request for WAL or slots has failed: ${formatErrorMessage(error)}`);
     if (!response.destroyed) response.writeHead(409).end(formatErrorMessage(error));
   }
 }
@@ -84,4 +98,16 @@ export async function* requestWal(
   signal: AbortSignal,
 ): AsyncGenerator<Buffer> {
   yield* await ask(formatPath(request), endpoint, signal);
+}
+
+export async function* requestSlots(endpoint: WalEndpoint, signal: AbortSignal): AsyncGenerator<Buffer> {
+  yield* await ask(slotsPath, endpoint, signal);
+}
+
+export async function* requestSegment(
+  name: string,
+  endpoint: WalEndpoint,
+  signal: AbortSignal,
+): AsyncGenerator<Buffer> {
+  yield* await ask(`${segmentPath}${name}`, endpoint, signal);
 }

@@ -32,6 +32,8 @@ export const cases: readonly TestbedCase[] = [
     title: 'a receiver that is no peer is frozen: a switchover is refused with its name',
     play: async ({ region }) => {
       const { primary } = region;
+      await region.sql(primary, "alter system set wal_sender_timeout = '2min'");
+      await region.sql(primary, 'select pg_reload_conf()');
       const receive =
         'mkdir -p /tmp/wal; exec /usr/lib/postgresql/15/bin/pg_receivewal -D /tmp/wal -h /var/run/postgresql';
       await region.sh(
@@ -46,7 +48,7 @@ export const cases: readonly TestbedCase[] = [
       );
       await region.sh(primary, 'systemctl kill -s STOP frozen');
       // As roles/switchover/shutdown-blockers.ts tells one that has stopped.
-      const sql = `select clock_timestamp() - reply_time > interval '3 s' and write_lsn is distinct from sent_lsn ${receiver}`;
+      const sql = `select clock_timestamp() - reply_time > interval '13 s' and write_lsn is distinct from sent_lsn ${receiver}`;
       return switchedOver(region, primary, { sql, because: /frozen/ });
     },
   },

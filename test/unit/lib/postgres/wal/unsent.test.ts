@@ -15,6 +15,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import { buildSegmentName } from '../../../../../lib/postgres/wal/timeline-history.ts';
+import { formatSlotBundle, readSlotBundle, readWholeSegment } from '../../../../../lib/postgres/slots/bundle.ts';
 import { createWalServer, greetWalServer, requestWal } from '../../../../../lib/postgres/wal/unsent/channel.ts';
 import { appendWal } from '../../../../../lib/postgres/wal/unsent/receiver.ts';
 import { readWalFrom } from '../../../../../lib/postgres/wal/unsent/source.ts';
@@ -61,7 +62,13 @@ let logged: string[] = [];
 beforeEach(async () => {
   [root, logged] = [mkdtempSync(join(tmpdir(), 'cfha-unsent-')), []];
   const owner = { data: join(root, 'primary'), user };
-  server = createWalServer({ secret, log: (line) => logged.push(line), read: (one) => readWalFrom(one, owner) });
+  server = createWalServer({
+    secret,
+    log: (line) => logged.push(line),
+    read: (one) => readWalFrom(one, owner),
+    readSlots: () => formatSlotBundle(readSlotBundle(owner, () => true)),
+    readSegment: (name) => readWholeSegment(owner, name),
+  });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   endpoint = { ...endpoint, port: (server.address() as { port: number }).port };
 });

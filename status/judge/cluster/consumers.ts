@@ -1,0 +1,29 @@
+// Finds the consumers of changes whose slots a failover has lost, or would lose. Pure.
+import {
+  listConsumerSlots,
+  listLogicalSlots,
+  listLostSlots,
+  type View,
+} from '../../../lib/pacemaker/cib/region-view.ts';
+import { listTurnedOff } from '../../../meta/automatic/turn-off.ts';
+import { formatSlotNames } from '../../../meta/consumer-slots.ts';
+import { act, actIfLasting, type Warning } from '../finding.ts';
+
+export function findMissedChanges(view: View): readonly Warning[] {
+  const lost = listLostSlots(view);
+  if (lost.length === 0) return [];
+  const says = `a failover has lost the replication slots ${formatSlotNames(lost)}, so their consumers lack changes, also with a new slot`;
+  const todo = act('load the data of each of these consumers again, or compare them; then cfha confirm-loss');
+  return [{ code: 'CHANGES_MISSED', says, todo }];
+}
+
+export function findUnprotectedSlots(view: View): readonly Warning[] {
+  if (view.parameters['logical_slots'] !== 'synchronised' || listTurnedOff(view.meta).includes('protect_slots'))
+    return [];
+  const protectedNames = listLogicalSlots(view);
+  const slots = listConsumerSlots(view).filter(({ name, isLogical }) => isLogical && !protectedNames.includes(name));
+  if (slots.length === 0) return [];
+  const says = `a failover would lose the replication slots ${formatSlotNames(slots)}: they lack the option failover, which cannot be set while a consumer reads them`;
+  const todo = actIfLasting('stop each of these consumers until this warning ends, or run cfha switchover');
+  return [{ code: 'SLOT_UNPROTECTED', says, todo }];
+}
