@@ -94,7 +94,9 @@ export function switchoverCommand(
   // This site releases its lock before the other site rejoins. That rejoin may need a base backup.
   const work: SiteWork = async (site) =>
     (await awaitOtherSiteTransactions(site, options)) ||
-    (await terminal.runUninterrupted(notice, () => wrapWithSiteLock('switchover', switchOverToSite)(site))) ||
+    (await terminal.runUninterrupted(notice, () =>
+      wrapWithSiteLock('switchover', (locked) => switchOverToSite(locked, options))(site),
+    )) ||
     rejoinOtherSite(site);
   return changeRole({ plan: (site) => planSwitchover(site, options), work }, options, terminal);
 }

@@ -42,6 +42,8 @@ import { noLoss } from '../rules/loss/bound.ts';
 import { recordPromotion } from '../site/promotion-record.ts';
 import { refuseUnfitSite } from '../status/judge/fitness.ts';
 import { readStatusOnSite } from '../status/own-site.ts';
+import { describeOwnSlots, dropHandedSlots, loadHandedSlots, planSlotCarry } from './consumer-slots.ts';
+import { formatErrorMessage } from '../../lib/host/system-error.ts';
 import { handoverMarkFile } from '../paths.ts';
 import { writePublicFile } from '../site/public-file.ts';
 
@@ -89,11 +91,13 @@ const gateClosingLine = 'closing';
 
 const findLastLine = (text: string): string => text.trim().split('\n').pop() ?? '';
 
-async function checkSwitchover(site: Site) {
+async function checkSwitchover(site: Site, { force }: SiteSwitchoverOptions) {
   const facts = await lookAtSiteForCommand(site);
   const { says } = await lookAtOwnServer(site);
   const lag = calculateLagBytes(facts, { here: says?.received, sent: undefined });
-  return { lag, refused: findSwitchoverObstacle(facts, lag) };
+  const refused = findSwitchoverObstacle(facts, lag);
+  const slots = refused === undefined ? await planSlotCarry(site, await createOtherSiteQuery(site)) : undefined;
+  return { lag, slots, refused: refused ?? (force === true ? undefined : slots?.obstacle) };
 }
 
 async function createOtherSiteQuery(site: Site): Promise<AskPrimary> {
@@ -123,7 +127,7 @@ export async function planSwitchover(
   site: Site,
   options: SiteSwitchoverOptions,
 ): Promise<Plan & { readonly identity?: unknown }> {
-  const { lag, refused } = await checkSwitchover(site);
+  const { lag, slots, refused } = await checkSwitchover(site, options);
   if (refused !== undefined) return { refused };
   const unfit = options.force === true ? undefined : refuseUnfitSite(await readStatusOnSite(site));
   if (unfit !== undefined) return { refused: unfit };
@@ -131,6 +135,7 @@ export async function planSwitchover(
   const [here, there] = [site.spec[site.site].host, getOtherSiteSpec(site).host];
   const plan = [
     `close the port of ${there}, and stop its database for a switchover`,
+    ...(slots === undefined ? [] : [slots.line]),
     `promote ${here} when it has all WAL; it is ${String(lag)} bytes behind now`,
     `make ${there} a standby of ${here}`,
   ];
@@ -150,16 +155,17 @@ export async function planSwitchover(
  * Stops the other site's primary, and promotes this standby. Returns the exit code. 0: done; 1: failed; 2: nothing was
  * changed.
  */
-export async function switchOverToSite(site: Site): Promise<0 | 1 | 2> {
-  const { refused } = await checkSwitchover(site);
+export async function switchOverToSite(site: Site, options: SiteSwitchoverOptions): Promise<0 | 1 | 2> {
+  const { slots, refused } = await checkSwitchover(site, options);
   if (refused !== undefined) {
     site.log(['ERROR', refused]);
     return 2;
   }
-  return isRegion(site.spec[site.site]) ? withoutTakeover(site, () => exchangeRoles(site)) : exchangeRoles(site);
+  const exchange = () => exchangeRoles(site, { carriesSlots: slots?.obstacle === undefined });
+  return isRegion(site.spec[site.site]) ? withoutTakeover(site, exchange) : exchange();
 }
 
-async function exchangeRoles(site: Site): Promise<0 | 1 | 2> {
+async function exchangeRoles(site: Site, { carriesSlots }: Readonly<{ carriesSlots: boolean }>): Promise<0 | 1 | 2> {
   const answer = await requestHandover(site);
   if (typeof answer === 'number') return answer;
   const checkpoint = parseLsn(/^checkpoint (\S+)$/m.exec(answer)?.[1] ?? '');
@@ -168,12 +174,31 @@ async function exchangeRoles(site: Site): Promise<0 | 1 | 2> {
     return 1;
   }
   site.log(['INFO', `All WAL has arrived, up to the shutdown checkpoint at ${formatLsn(checkpoint)}`]);
-  if (!(await waitUntil(() => acquireEpochAndPromote(site, () => noLoss), 30))) {
-    await restartOtherPrimary(site, 'The next epoch (turn as the primary) was not granted to this site');
+  return promoteOrCancel(site, carriesSlots ? await findSlotFailure(site, answer) : undefined);
+}
+
+/** `obstacle`: why this site must not be promoted, if there is a reason. */
+async function promoteOrCancel(site: Site, obstacle: string | undefined): Promise<0 | 1> {
+  const failure = obstacle ?? (await findPromotionFailure(site));
+  if (failure !== undefined) {
+    await restartOtherPrimary(site, failure);
+    if (!isRegion(site.spec[site.site])) await dropHandedSlots(site);
     return 1;
   }
   site.log(['INFO', `${site.spec[site.site].host} is the primary`]);
   return 0;
+}
+
+function findSlotFailure(site: Site, answer: string): Promise<string | undefined> {
+  return loadHandedSlots(site, answer).then(
+    () => undefined,
+    (error: unknown) => `The replication slots cannot be loaded here (${formatErrorMessage(error)})`,
+  );
+}
+
+async function findPromotionFailure(site: Site): Promise<string | undefined> {
+  const isPromoted = await waitUntil(() => acquireEpochAndPromote(site, () => noLoss), 30);
+  return isPromoted ? undefined : 'The next epoch (turn as the primary) was not granted to this site';
 }
 
 /**
@@ -304,7 +329,7 @@ async function acquireNextEpoch(site: Site, approve: Approval): Promise<Acquired
 
 /**
  * Runs on the primary during a switchover. Closes the port to clients, stops PostgreSQL, releases the lease, and prints
- * the shutdown checkpoint's LSN. PostgreSQL sends all its WAL to the standby before it exits.
+ * the shutdown checkpoint's LSN and the consumers' slots. PostgreSQL sends all its WAL to the standby before it exits.
  */
 export async function handOverPrimary(site: Site, out: (text: string) => void): Promise<0 | 1> {
   const facts = await lookAtSite(site);
@@ -328,8 +353,9 @@ export async function handOverPrimary(site: Site, out: (text: string) => void): 
     ? findShutdownCheckpoint(control)
     : readRegionLastCheckpoint(site, control));
   if (checkpoint === undefined) throw new OperationalError('the database was not shut down cleanly: start it again');
+  const slots = describeOwnSlots(site);
   await takeStep({ do: 'release lease', epoch: facts.state.epoch }, site);
-  out(`checkpoint ${formatLsn(checkpoint)}\n`);
+  out(`checkpoint ${formatLsn(checkpoint)}\n${slots}`);
   return 0;
 }
 

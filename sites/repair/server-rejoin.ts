@@ -15,6 +15,7 @@ import {
   takeOtherSiteBackup,
   withOtherSiteClient,
 } from '../commands/base-backup.ts';
+import { removeFormerSlots } from '../commands/consumer-slots.ts';
 import { confirmStreamingAndRemoveOldData } from '../commands/data-replacement.ts';
 import { writeStandbyFiles } from '../commands/standby-files.ts';
 import type { Site } from '../config/site.ts';
@@ -97,6 +98,7 @@ async function reuseData(site: Site, isUnattended: boolean): Promise<boolean> {
   site.log(['INFO', `Compared with the other site: ${describeEvidence(evidence)}`]);
   if (isUnattended) expectRejoinNeedsNoConsent(evidence);
   if (evidence.verdict === 'same history') {
+    removeFormerSlots(site);
     writeStandbyFiles(site, site.spec.postgres.data);
     return !(await isNextWalGone(site, evidence));
   }

@@ -15,6 +15,7 @@ type Answer = {
   readonly systemId: string;
   /** The end of WAL on the other site; undefined if unknown. */
   readonly position: bigint | undefined;
+  readonly logicalSlots?: readonly string[] | undefined;
 };
 
 type FailedCheck = {

@@ -1,8 +1,10 @@
 // Records what a promotion may lose: each one in the log, and the last one in a file for `cfha sites status`.
 import * as z from 'zod';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
+import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { readText } from '../../lib/host/files/disk.ts';
 import { parseJson } from '../../lib/json.ts';
+import { listStoredSlots } from '../../lib/postgres/slots/stored.ts';
 import { getOtherSiteSpec, type Site } from '../config/site.ts';
 import { promotionFile } from '../paths.ts';
 import type { PossibleLoss } from '../rules/facts.ts';
@@ -11,18 +13,27 @@ import { keepCommitsPage } from '../rules/loss/rejoin-warning.ts';
 import { recordPromotionEvent } from '../status/history.ts';
 import type { Promotion } from '../status/judge/site-view.ts';
 import { writePublicFile } from './public-file.ts';
+import { readEvidence } from './saved-evidence.ts';
 
 export const promotionSchema: z.ZodType<Promotion> = z.object({
   at: z.iso.datetime(),
   lossSeconds: z.int().min(0).nullable(),
   lossBytes: z.number().min(0),
+  lostSlots: z.array(z.string()).exactOptional(),
 });
 
+function listLostSlots({ spec, user }: Site): readonly string[] {
+  const own = asServiceUser(user, () => listStoredSlots(spec.postgres.data));
+  return (readEvidence().primarySlots ?? []).filter((name) => !own.some((slot) => slot.name === name && slot.isValid));
+}
+
 export function recordPromotion(site: Site, loss: PossibleLoss): void {
+  const lostSlots = listLostSlots(site);
   const promotion: Promotion = {
     at: new Date(timeOfDayMs()).toISOString(),
     lossSeconds: loss.ms === undefined ? null : Math.ceil(loss.ms / 1000),
     lossBytes: loss.bytes,
+    ...(lostSlots.length > 0 && { lostSlots }),
   };
   const advice = `To keep what only ${getOtherSiteSpec(site).host} has, see ${keepCommitsPage}`;
   site.log(

@@ -9,7 +9,12 @@ import { noEvidence, type Evidence } from '../rules/loss/bound.ts';
 import { writePublicFile } from './public-file.ts';
 
 export type Moment = { readonly monotonicMs: number; readonly timeOfDayMs: number };
-export type SavedEvidence = { readonly at: Moment; readonly evidence: Evidence };
+export type SavedEvidence = {
+  readonly at: Moment;
+  readonly evidence: Evidence;
+  /** The logical slots that the primary had when it last answered. */
+  readonly primarySlots?: readonly string[] | undefined;
+};
 
 export const readMoment = (): Moment => ({ monotonicMs: monotonicMs(), timeOfDayMs: timeOfDayMs() });
 
@@ -32,6 +37,7 @@ const fileSchema = z.object({
     silentMs: z.number().optional(),
     shutMs: z.number().optional(),
   }),
+  primarySlots: z.array(z.string()).optional(),
 });
 
 /** A missing or damaged file is no evidence. */

@@ -15,7 +15,14 @@ import { lookAtOwnCondition } from '../repair/own-condition.ts';
 import { hasOtherPrimaryNoLease } from '../rules/serving/other-site.ts';
 import { buildLocalConnectionTarget, readLivePidFile } from './local-server.ts';
 import { fetchVoterReports, probeFromWitnesses, waitForEnoughAnswers } from '../lease/lease.ts';
-import type { Facts, GateStatus, OtherServer, ReceiverMessage, ServerState } from '../rules/facts.ts';
+import {
+  answersAsPrimary,
+  type Facts,
+  type GateStatus,
+  type OtherServer,
+  type ReceiverMessage,
+  type ServerState,
+} from '../rules/facts.ts';
 import { selectRepresentativeAnswer } from '../rules/region.ts';
 import { addSignOfStream, findFlushedLsn, isStreamingFrom, type ReceiverState } from '../rules/streaming.ts';
 import { lookAtRegion } from '../region/cluster.ts';
@@ -127,8 +134,9 @@ async function lookAtHostServer(site: Site, host: SiteHost): Promise<OtherServer
   let isAlive = false;
   const answer = await queryHostServer(site, host, () => (isAlive = true));
   if (!('says' in answer)) return { answers: false, because: answer.message, isAlive };
-  const { inRecovery, timeline, systemIdentifier: systemId, written } = answer.says;
-  return { answers: true, inRecovery, timeline, systemId, position: written ?? findStandbyWalEnd(answer.says) };
+  const { inRecovery, timeline, systemIdentifier: systemId, written, lastingLogicalSlots } = answer.says;
+  const position = written ?? findStandbyWalEnd(answer.says);
+  return { answers: true, inRecovery, timeline, systemId, position, logicalSlots: lastingLogicalSlots };
 }
 
 /**
@@ -187,6 +195,14 @@ type GateReader = () => Promise<GateStatus>;
 /** Returns the seconds between two checks. cron runs its job once a minute, whatever global.yaml says. */
 const readCheckInterval = ({ spec }: Site): number => (exists(cronFile) ? 60 : spec.failover.interval);
 
+function selectPrimarySlots(
+  { server, other }: Pick<Facts, 'server' | 'other'>,
+  saved: SavedEvidence,
+): SavedEvidence['primarySlots'] {
+  if (server === 'primary') return undefined;
+  return answersAsPrimary(other) ? other.logicalSlots : saved.primarySlots;
+}
+
 async function lookWithEvidence(site: Site, readGate: GateReader): Promise<SavedEvidence & { readonly facts: Facts }> {
   const { failover } = site.spec;
   const [saved, began] = [readEvidence(), readMoment()];
@@ -198,6 +214,7 @@ async function lookWithEvidence(site: Site, readGate: GateReader): Promise<Saved
   return {
     at,
     evidence,
+    primarySlots: selectPrimarySlots(seen.facts, saved),
     facts: { ...seen.facts, ...concludeFromEvidence(evidence, calculateLeaseMs(failover)), lossLimit },
   };
 }

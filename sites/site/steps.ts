@@ -145,8 +145,10 @@ async function waitForStart(site: Site): Promise<void> {
   if (cause !== undefined) throw new OperationalError(`The database has not started: ${cause}`);
 }
 
+/** A shutdown would wait until each logical consumer has confirmed all changes. */
 const endSessionsSql = `select count(pg_terminate_backend(pid)) from pg_stat_activity
- where backend_type = 'client backend' and pid <> pg_backend_pid() and client_addr is not null`;
+ where (backend_type = 'client backend' or pid in (select active_pid from pg_replication_slots where slot_type = 'logical'))
+ and pid <> pg_backend_pid() and client_addr is not null`;
 
 /**
  * Resets all client connections and terminates their backends. Otherwise running queries would continue in PostgreSQL.

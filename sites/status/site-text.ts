@@ -23,9 +23,11 @@ export function formatLag(statuses: readonly PairStatus[]): string {
 
 export function formatPromotion({ here, promotion }: PairStatus): readonly string[] {
   if (promotion === undefined) return [];
-  const { at, lossSeconds, lossBytes: bytes } = promotion;
+  const { at, lossSeconds, lossBytes: bytes, lostSlots } = promotion;
   const loss = describeLoss({ ms: lossSeconds === null ? undefined : lossSeconds * 1000, bytes });
-  return [`promoted   ${here.region?.name ?? here.host} at ${at}; possible loss: ${loss}`];
+  const slots =
+    lostSlots === undefined ? '' : `; the consumers of these lost slots lack changes: ${lostSlots.join(', ')}`;
+  return [`promoted   ${here.region?.name ?? here.host} at ${at}; possible loss: ${loss}${slots}`];
 }
 
 export const formatArchiveFindings = ({ archive = [] }: PairStatus): readonly string[] =>

@@ -74,6 +74,8 @@ export type ServerStatus = {
    * later).
    */
   readonly strayLogicalSlots: readonly string[];
+  /** The logical slots that outlive their sessions; undefined if there are none. */
+  readonly lastingLogicalSlots?: readonly string[];
   /** The current timeline of a primary. On a standby, the newest timeline in pg_control or at the WAL receiver. */
   readonly timeline: number;
   readonly systemIdentifier: string;
@@ -118,7 +120,7 @@ const statusColumns = `pg_is_in_recovery() as in_recovery,
  receiver.pid is not null as wal_receiver,
  coalesce((select json_agg(json_build_array((select application_name from pg_stat_get_activity(w.pid)),
  upper(state), upper(sync_state), flush_lsn::text, extract(epoch from flush_lag))) from pg_stat_get_wal_senders() w), '[]')::text as senders,
- slots.physical::text as slots, slots.lost::text as lost_slots, slots.stray::text as stray_slots,
+ slots.physical::text as slots, slots.lost::text as lost_slots, slots.stray::text as stray_slots, slots.lasting::text as lasting_slots,
  case when pg_is_in_recovery() then ${standbyTimelineSql}
  else ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int end as timeline,
  (select system_identifier::text from pg_control_system()) as system_identifier,
@@ -133,7 +135,8 @@ const statusColumns = `pg_is_in_recovery() as in_recovery,
  from pg_stat_get_wal_receiver() receiver,
  (select coalesce(json_agg(slot_name) filter (where slot_type = 'physical'), '[]') as physical,
  coalesce(json_agg(slot_name) filter (where slot_type = 'physical' and not active and to_jsonb(s)->>'wal_status' = 'lost'), '[]') as lost,
- coalesce(json_agg(slot_name) filter (where slot_type = 'logical' and not active and to_jsonb(s)->>'synced' is distinct from 'true'), '[]') as stray
+ coalesce(json_agg(slot_name) filter (where slot_type = 'logical' and not active and to_jsonb(s)->>'synced' is distinct from 'true'), '[]') as stray,
+ json_agg(slot_name) filter (where slot_type = 'logical' and not temporary) as lasting
  from pg_get_replication_slots() s) slots`;
 
 export const serverStatusSql = `select ${statusColumns}`;
@@ -163,6 +166,9 @@ export function readServerStatus(answer: Row | undefined): ServerStatus {
     physicalSlots: readList(row, 'slots').map(String),
     lostSlots: readList(row, 'lost_slots').map(String),
     strayLogicalSlots: readList(row, 'stray_slots').map(String),
+    ...(typeof row['lasting_slots'] === 'string' && {
+      lastingLogicalSlots: readList(row, 'lasting_slots').map(String),
+    }),
     timeline: readServerTimeline(row),
     systemIdentifier: readText(row, 'system_identifier'),
     checkpointerIdle: readBoolean(row, 'checkpointer_idle'),

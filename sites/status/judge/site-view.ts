@@ -11,7 +11,13 @@ import type { SiteEvidence } from './evidence.ts';
  * `lossSeconds`: at most the commits of this time were lost; null if unknown. `lossBytes`: at least this much WAL was
  * lost.
  */
-export type Promotion = { readonly at: string; readonly lossSeconds: number | null; readonly lossBytes: number };
+export type Promotion = {
+  readonly at: string;
+  readonly lossSeconds: number | null;
+  readonly lossBytes: number;
+  /** The logical slots of the former primary that this site lacked. */
+  readonly lostSlots?: readonly string[];
+};
 
 export type SiteView = {
   readonly here: {

@@ -28,6 +28,7 @@ import {
   writeSitesFile,
   type Keys,
 } from './stage.ts';
+import { consumerCase } from './consumers.ts';
 import { defaultsCases } from './defaults.ts';
 
 const archive = { write: '/srv/wal-archive', read: '/srv/wal-archive-of-other' };
@@ -152,6 +153,7 @@ async function hideData(pair: Pair): Promise<void> {
 
 export const bootstrapCases: readonly Case<Testbed>[] = [
   ...defaultsCases,
+  consumerCase,
   {
     name: 'bootstrap: bare hosts become a pair despite three kills, which survives the loss of its first site',
     level: 'full',
