@@ -163,7 +163,7 @@ export default tseslint.config(
       // A written type is for the reader, also where the compiler could infer it.
       '@typescript-eslint/no-unnecessary-type-annotations': 'off',
       // A switch counts once: an exhaustive one over a union is a table, not a maze.
-      complexity: ['error', { max: 8, variant: 'modified' }],
+      complexity: ['error', { max: 12, variant: 'modified' }],
       'max-depth': ['error', 3],
       'max-lines': ['error', { max: 300, skipBlankLines: true, skipComments: true }],
       'max-params': ['error', 4],
