@@ -51,9 +51,9 @@ export type AdoptionMode = 'adopt' | 'release';
 
 /**
  * How the data of `postgres.source` come into a new region. `copy`: in this run. `prepare`: in a later run. `follow`:
- * the nodes stream from the old server, until a run with `cutover` or `abort`.
+ * the nodes stream from the old server, until a run with `cutover` or `abort`. `rehearse` tries a cutover.
  */
-export type MoveStage = 'copy' | 'prepare' | 'follow' | 'cutover' | 'abort';
+export type MoveStage = 'copy' | 'prepare' | 'follow' | 'rehearse' | 'cutover' | 'abort';
 
 /** The input that all goals of a region share. The context does not change during a run. */
 export type RegionContext = {
@@ -107,6 +107,8 @@ export type RegionContext = {
   /** The roles as the last applied region files described them. A role may be listed once for each file. */
   readonly formerRoles?: readonly WantedRole[] | undefined;
   readonly move?: MoveStage;
+  /** What the administrator accepts, for the commands that can find a difference only in the copy of a source. */
+  readonly accepted?: readonly string[];
   /** While the nodes change: those that join. `spec` then also has the nodes that leave. */
   readonly joining?: readonly string[];
   /** The settings of `cfha wal`, and the systemd service and timer that prune the WAL archive. */

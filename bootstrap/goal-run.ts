@@ -138,7 +138,7 @@ async function reachGoalsUnderLock<F extends Facts>(run: GoalRun<F>, shown: Over
   announceGoals(run, overview);
   // An interrupted run has applied a part of the file, which an outdated copy must not undo either.
   await review.remember();
-  const goals = steps.listGoals({ ...context, certificateFiles: issued.files });
+  const goals = steps.listGoals({ ...context, certificateFiles: issued.files, accepted });
   const outcome = await reachGoals(goals, facts, steps.sideEffects);
   if (outcome.ended === 'failed') run.log.write('failed', formatMessage(outcome.report));
   return steps.reportOutcome(outcome, facts);

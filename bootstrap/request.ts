@@ -35,7 +35,7 @@ export type BootstrapRequest = {
   /** Whether the run adopts a running cluster, or releases it (`cfha adopt`); undefined for `cfha bootstrap`. */
   readonly adoption: AdoptionMode | undefined;
   /** The stage of a move that the administrator has asked for. */
-  readonly move?: Extract<MoveStage, 'prepare' | 'cutover' | 'abort'> | undefined;
+  readonly move?: Extract<MoveStage, 'prepare' | 'rehearse' | 'cutover' | 'abort'> | undefined;
   /** Returns a note for each check of `cfha verify` that may fail after an adoption. */
   readonly forecastChecks?: (hosts: Connections, resource: string) => Promise<readonly Message[]>;
   /** What `cfha upgrade-cfha` does after the survey of the hosts, in place of bootstrap's preflight and goals. */

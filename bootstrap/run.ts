@@ -40,7 +40,7 @@ import { findPrimary } from './plan/goals/region.ts';
 import { settleMissingKeys, type SettledFile } from './missing-keys.ts';
 import { parseRegionFile, type RegionFile } from '../region/file/region-file.ts';
 import type { RegionSpec } from '../region/file/schema.ts';
-import { acceptableCodes, type Message } from '../region/messages.ts';
+import { acceptableCodes, differenceIdPattern, type Message } from '../region/messages.ts';
 import { createSideEffects } from './apply/side-effects.ts';
 import { listSecrets } from './secrets.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
@@ -49,6 +49,7 @@ import { classifyFindings, reportFailedPreflight } from './preflight/classified-
 import { listUnloggedLosses } from './preflight/unlogged.ts';
 import { findRemovalProblems } from './nodes/removal-option.ts';
 import { readFormerRoles } from './applied/former-roles.ts';
+import { rehearseCutover } from './source/rehearsal/run.ts';
 
 /**
  * Builds a region, corrects its differences from the region file, or continues an interrupted run. Returns the exit
@@ -89,7 +90,7 @@ export async function bootstrapRegion(request: BootstrapRequest): Promise<ExitCo
 /** The other runs continue with what the region has today: they compare, repair, or finish what a file has started. */
 function appliesWholeFile({ mode, upgrade, replaced, adoption, move }: BootstrapRequest): boolean {
   if (mode === 'check' || upgrade !== undefined || replaced !== undefined || adoption === 'release') return false;
-  return move !== 'cutover' && move !== 'abort';
+  return move === undefined || move === 'prepare';
 }
 
 /** Returns a problem for each unknown code in --accept, and for a wrong node in --replace or --remove. */
@@ -99,7 +100,7 @@ export function findOptionProblems(
 ) {
   return [
     ...acceptedCodes
-      .filter((code) => !acceptableCodes.includes(code))
+      .filter((code) => !acceptableCodes.includes(code) && !differenceIdPattern.test(code))
       .map((given) => ({ path: '--accept', given, expected: 'the code of a warning or a note (docs/messages.md)' })),
     ...findRemovalProblems(removed, nodes),
     ...(replaced === undefined || nodes.includes(replaced)
@@ -199,6 +200,7 @@ async function changeRegion(
     return 0;
   };
   const steps = { ...buildRegionRunSteps(run), reportOutcome: finish };
+  if (run.context.move === 'rehearse') return rehearseCutover(run, adaptStepsToMove(run, steps), surveyed);
   const code = await runPreflightAndGoals(run, adaptStepsToMove(run, steps), surveyed);
   return ending === undefined ? code : ending();
 }

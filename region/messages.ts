@@ -543,7 +543,15 @@ export const preflightWarnings = {
   ],
   SOURCE_HAS_STANDBYS: (r: { names: string }): MessageText => [
     `the old server has other standbys, of which a failover manager might promote one when it stops: ${r.names}`,
-    'Switch off the automatic failover there, or stop those standbys.',
+    'Stop those standbys and their manager for good.',
+  ],
+  SOURCE_DIFFERS: (r: { id: string; says: string; remedy: string }): MessageText => [
+    r.says,
+    `${r.remedy}. To accept this one difference, add --accept ${r.id} to the command.`,
+  ],
+  SOURCE_UNSEEN: (r: { because: string; remedy: string }): MessageText => [
+    `cfha cannot prove that the region has the last commit of the old server, and that it takes no more: ${r.because}`,
+    `${r.remedy}.`,
   ],
   SOURCE_LOCKS_SHORT: (r: { database: string; tables: string; locks: string }): MessageText => [
     `pg_dump must lock the ${r.tables} tables of the database ${r.database}, but the source has room for only ${r.locks} locks`,
@@ -751,18 +759,6 @@ export const preflightNotes = {
     `the extensions, locales and collations of the source could not all be read: ${r.because}`,
     'To check them, run cfha bootstrap REGION --plan while the source runs and admits the user to every database.',
   ],
-  SOURCE_SETTINGS: (r: { settings: string }): MessageText => [
-    'the server of postgres.source has settings that cfha does not copy to the region',
-    `Paste those that you need below postgres.settings:${r.settings}Settings that you leave out get their defaults.`,
-  ],
-  SOURCE_SETTINGS_REFUSED: (r: { version: string; settings: string }): MessageText => [
-    `these settings of the source server cannot be copied into postgres.settings for PostgreSQL ${r.version}: ${r.settings}`,
-    'If you need one of them, write a valid value, or the setting that has replaced it, into postgres.settings.',
-  ],
-  SOURCE_SETTINGS_OWNED: (r: { settings: string }): MessageText => [
-    `cfha determines these settings itself, and does not copy them from the source server: ${r.settings}`,
-    'The parentheses after each setting show what determines it. If that is a key of the region file, set that key. If it is a default of cfha, a value in postgres.settings replaces it.',
-  ],
   SOURCE_DOWNTIME: (r: { size: string; duration: string; rate: string }): MessageText => [
     `the applications will be down for about ${r.duration} to copy ${r.size} at an assumed ${r.rate}, and for some minutes to build the region`,
     'To shorten that, run cfha bootstrap --prepare while they still work. A trial move shows your own rate.',
@@ -775,15 +771,9 @@ export const preflightNotes = {
     `the copy of the source has ${r.what}: ${r.names}`,
     `${r.remedy}.`,
   ],
-  SOURCE_COLLATION: (r: {
-    database: string;
-    indexes: string;
-    built: string;
-    present: string;
-    command: string;
-  }): MessageText => [
+  SOURCE_COLLATION: (r: { database: string; indexes: string; built: string; present: string }): MessageText => [
     `database ${r.database} has indexes that were sorted by ${r.built}, and the first node has ${r.present}: ${r.indexes}`,
-    `With different versions, queries can miss rows. Run ${r.command} on the primary, after bootstrap and before clients connect.`,
+    'cfha tests them before clients may start, and rebuilds those whose order has changed. Plan that time; cfha cutover --rehearse measures it.',
   ],
   SELINUX_ENFORCES: (r: HostDetails & { port: string }): MessageText => [
     'SELinux is enforcing',
@@ -924,6 +914,12 @@ export function formatMessage(message: Message): { says: string; todo: string } 
  * printed.
  */
 export const acceptableCodes = Object.keys({ ...preflightWarnings, ...preflightNotes });
+
+/** Region files may accept these, although nothing prints them. */
+export const retiredCodes = ['SOURCE_SETTINGS', 'SOURCE_SETTINGS_REFUSED', 'SOURCE_SETTINGS_OWNED'];
+
+/** `--accept` also takes one difference between an old server and the region. */
+export const differenceIdPattern = /^SOURCE_DIFFERS-[0-9a-f]{8}$/;
 
 /** Whether the code is that of a preflight warning, which blocks a run until an administrator accepts it. */
 export function isPreflightWarningCode(code: string): boolean {

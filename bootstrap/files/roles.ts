@@ -4,6 +4,7 @@ import { healthRoleSql } from '../../lib/postgres/server/health-role.ts';
 import { disableStatementLoggingSql } from '../../lib/postgres/sql/secret-statements.ts';
 import type { RegionSpec } from '../../region/file/schema.ts';
 import type { Passwords } from '../../region/file/passwords.ts';
+import { createMd5Verifier } from '../../lib/postgres/sql/password-verifier.ts';
 
 /** One entry of `postgres.roles` in the region file. */
 type RoleKeys = RegionSpec['postgres']['roles'][number];
@@ -172,28 +173,30 @@ ${extensions.map((extension) => `CREATE EXTENSION IF NOT EXISTS "${extension}";\
 export const formatSecretTransactionSql = (statements: readonly string[]): string =>
   `${disableStatementLoggingSql};\nBEGIN;\n${statements.join('')}COMMIT;\n`;
 
-const formatUnlessScramSql = (name: string, sql: string): string => `DO $do$ BEGIN
-  IF NOT EXISTS (SELECT FROM pg_authid WHERE rolname = '${name}' AND rolpassword LIKE 'SCRAM-SHA-256$%') THEN
+const formatUnlessStoredSql = (name: string, password: string, sql: string): string => `DO $do$ BEGIN
+  IF NOT EXISTS (SELECT FROM pg_authid WHERE rolname = '${name}'
+      AND (rolpassword LIKE 'SCRAM-SHA-256$%' OR rolpassword = '${createMd5Verifier({ role: name, password })}')) THEN
     ${sql}  END IF;
 END $do$;
 `;
 
 /**
  * Returns the SQL that gives a new instance all roles and databases of the region file, whatever its source has
- * brought. `keepsVerifiers`: the applications' roles keep their SCRAM verifiers, because a new salt locks out a pooler
- * that has copied them. The goal of the databases then corrects those of another password.
+ * brought. `kept`: the passwords of the roles that keep their stored form, because another one locks out a pooler that
+ * has copied it. The goal of the databases then corrects a SCRAM verifier of another password.
  */
 export function formatRolesAndDatabasesSql(
   spec: RegionSpec,
   verifiers: Readonly<Record<string, string | undefined>>,
-  { keepsVerifiers = false } = {},
+  kept: Readonly<Record<string, string>> = {},
 ): string {
   const [roles, databases] = [listRoles(spec), listDatabases(spec)];
   const passwords = roles.flatMap(({ name }) => {
     const verifier = getOwn(verifiers, name);
     if (verifier === undefined) return [];
     const sql = formatAlterRoleSql(name, `PASSWORD '${verifier}'`);
-    return keepsVerifiers && name !== spec.postgres.replication.user ? formatUnlessScramSql(name, sql) : sql;
+    const password = name === spec.postgres.replication.user ? undefined : getOwn(kept, name);
+    return password === undefined ? sql : formatUnlessStoredSql(name, password, sql);
   });
   return [
     formatSecretTransactionSql([

@@ -41,7 +41,7 @@ export function buildSettingsGatheredGoals(context: RegionContext): Goal[] {
   ];
 }
 
-/** The agent refuses a postgresql.conf that names socket directories, unless it is told which one to use. */
+/** The agent refuses a postgresql.conf that names socket directories, unless a parameter names the one to use. */
 function listSocketFindings({ spec }: RegionContext, { outerPaths, settingLines = [] }: HostFacts): Message[] {
   const line = settingLines.findLast(({ name }) => name === 'unix_socket_directories');
   if (line === undefined || outerPaths?.config_file === undefined) return [];

@@ -17,7 +17,9 @@ export type ClassifiedFindings = {
  */
 export function classifyFindings(findings: readonly Message[], codes: readonly string[]): ClassifiedFindings {
   const problems = findings.filter((message) => !isNote(message));
-  const isAccepted = ({ code }: Message) => isPreflightWarningCode(code) && codes.includes(code);
+  const isAccepted = (message: Message): boolean =>
+    (isPreflightWarningCode(message.code) && codes.includes(message.code)) ||
+    (message.code === 'SOURCE_DIFFERS' && codes.includes(message.id));
   return {
     blocking: problems.filter((message) => !isAccepted(message)),
     accepted: problems.filter(isAccepted),

@@ -17,6 +17,7 @@ import { listSourceContentFindings, type SourceInspection } from '../source/find
 import { isRegionBuilt, isStorageUnmounted, type PreflightInput } from './preflight.ts';
 import { decodeStateFiles } from '../source/copy/state-files.ts';
 import { compareAdoptedSettings, compareSourceSettings } from '../setting-changes/preflight.ts';
+import { listSourceDifferences } from '../source/comparison/request.ts';
 
 /**
  * Runs the slow tests of look/probe.ts on a running cluster, but only in two cases. `cfha adopt` needs them because it
@@ -105,6 +106,7 @@ export async function collectSourceFindings(context: RegionContext, hosts: Hosts
   const findings = [
     ...listSourceContentFindings(context, inspection),
     ...(await compareSettings(context, hosts, inspection)),
+    ...(await listSourceDifferences(context, hosts, inspection.source.localConnection)),
   ];
   // The free space is not checked before bootstrap has created and mounted the storage.
   return findings.filter(

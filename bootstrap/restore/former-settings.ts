@@ -14,7 +14,7 @@ import { parseJson } from '../../lib/json.ts';
 import { limits } from '../../lib/limits.ts';
 import { parseConfigText, removeConfigLines } from '../../lib/postgres/settings/config-text.ts';
 import { recordOf } from '../../lib/record-schema.ts';
-import { formatRule, parseAccessFile } from '../../region/access/access-file.ts';
+import { formatRule, parseAccessFile, isCarried } from '../../region/access/access-file.ts';
 import { chosenSettingsHeading } from '../files/server-settings.ts';
 
 const requestSchema = z.object({
@@ -49,7 +49,7 @@ export const collectSettingsCall = defineNodeCall({
     for (const name of [`${auto}.cfha-original`, 'cfha-server.json', 'pg_hba.conf.before-cfha', 'backup_manifest'])
       deleteFile(`${building}/${name}`);
     return parseAccessFile(read('pg_hba.conf'), version)
-      .filter(({ rule, marked }) => rule !== undefined && !marked)
+      .filter((record) => record.rule !== undefined && !record.marked && !isCarried(record))
       .map(formatRule);
   },
 });

@@ -7,7 +7,6 @@ import { megabyte } from '../../lib/units/size.ts';
 import type { RegionContext } from '../context.ts';
 import { formatServerSettings } from '../files/server-settings.ts';
 import { deriveCarryRules, keptLimits } from '../source/physical/settings.ts';
-import { upgradedNames } from '../source/upgrade/inherited-names.ts';
 import type { HostFacts, SettingLine } from '../look/facts.ts';
 import { listForeignLines, listSettingsToRemove, overridesCfhaConf } from '../plan/foreign-settings.ts';
 import type { LocateKey } from '../preflight/findings/settings/settings.ts';
@@ -56,14 +55,15 @@ export function predictNodeSettings(context: RegionContext, host: HostFacts, loc
 
 /**
  * For a source whose configuration settings-program.ts carries. `unusable`: the settings whose values the first node
- * refuses.
+ * refuses. `initial`: what a new instance has before it gets them.
  */
 export function predictCarriedSettings(
   context: RegionContext,
   former: FormerServer,
   unusable: readonly string[],
+  initial: Values = new Map(Object.entries(raiseWalSizes(former.use.segmentBytes ?? 0))),
 ): NextSettings {
-  const { isCopy, reserved, chosen, defaults } = deriveCarryRules(context);
+  const { isCopy, reserved, overridden, chosen, defaults } = deriveCarryRules(context);
   const dropped = [
     ...reserved,
     ...chosen,
@@ -71,46 +71,24 @@ export function predictCarriedSettings(
     ...(isCopy && former.configured.get('log_directory')?.startsWith('/') === true ? ['log_directory'] : []),
     ...(former.isConfigOutside ? ['cluster_name'] : []),
   ];
-  const kept = selectValues(former.configured, (name) => !dropped.includes(name));
+  const kept = selectValues(new Map([...initial, ...former.configured]), (name) => !dropped.includes(name));
   const overriding = selectValues(kept, (name, value) =>
     keptLimits.includes(name)
       ? value === 'logical' || Number(value) > Number(getOwn(defaults, name))
-      : former.altered.includes(name),
+      : former.altered.includes(name) && !overridden.includes(name),
   );
-  const walSizes = Object.entries(raiseWalSizes(former.use.segmentBytes ?? 0));
-  return addRegionSettings(context, { before: placeValues([...walSizes, ...kept]), after: placeValues(overriding) });
+  return addRegionSettings(context, { before: placeValues(kept), after: placeValues(overriding) });
 }
 
-/** For a dump, which is loaded into a new instance. `initial`: what initdb writes. */
-export function predictDumpedSettings(
-  context: RegionContext,
-  { configured, definitions }: FormerServer,
-  initial: Values,
-): NextSettings {
-  const kept = selectValues(
-    configured,
-    (name) => name === 'shared_preload_libraries' || (name.includes('.') && definitions.has(name)),
-  );
-  return addRegionSettings(context, {
-    before: new Map([...placeValues(initial, 'the default'), ...placeValues(kept)]),
-  });
-}
-
-/** For pg_upgrade, whose initdb gets the source's segment size, and writes sizes of 5 and 64 segments. */
-export function predictUpgradedSettings(
-  context: RegionContext,
-  { configured, use }: FormerServer,
-  initial: Values,
-): NextSettings {
+/** What pg_upgrade's new instance has besides initdb's values: sizes of 5 and 64 segments, and room for origins. */
+export function listUpgradeDefaults({ layout }: RegionContext, { configured, use }: FormerServer): Values {
   const segment = (use.segmentBytes ?? 16 * megabyte) / megabyte;
   const origins = configured.get('max_active_replication_origins') ?? configured.get('max_replication_slots') ?? '';
-  const derived = Object.entries({
-    min_wal_size: `${5 * segment}MB`,
-    max_wal_size: `${64 * segment}MB`,
-    ...(context.layout.version >= 18 && Number(origins) > 10 ? { max_active_replication_origins: origins } : {}),
-  });
-  const kept = selectValues(configured, (name) => name.includes('.') || upgradedNames.includes(name));
-  return addRegionSettings(context, {
-    before: new Map([...placeValues(initial, 'the default'), ...placeValues([...derived, ...kept])]),
-  });
+  return new Map(
+    Object.entries({
+      min_wal_size: `${5 * segment}MB`,
+      max_wal_size: `${64 * segment}MB`,
+      ...(layout.version >= 18 && Number(origins) > 10 ? { max_active_replication_origins: origins } : {}),
+    }),
+  );
 }

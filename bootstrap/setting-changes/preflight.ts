@@ -18,19 +18,20 @@ import { listExceededLimits } from '../preflight/findings/settings/setting-use.t
 import { isPrintable } from '../source/findings/settings.ts';
 import { listAgentParameters } from '../../region/file/schema.ts';
 import { listChangeNotes, type Transition } from './changes.ts';
-import { selectValues, type FormerServer } from './former-server.ts';
+import { selectValues, selectMovedSettings, type FormerServer, type Values } from './former-server.ts';
 import {
   placeValues,
   predictCarriedSettings,
-  predictDumpedSettings,
   predictNodeSettings,
-  predictUpgradedSettings,
+  listUpgradeDefaults,
   type NextSettings,
 } from './prediction.ts';
 import { directorySettingsCall } from './directory-reader.ts';
 import { fixedNames, newInstanceSettingsCall, parseServer, serverSettingsCall } from './server-reader.ts';
 import { parseStoredServer } from './stored-server.ts';
 import { listInitdbOptions } from '../plan/goals/data/first-instance.ts';
+import { listDifferenceFindings } from '../source/comparison/difference.ts';
+import { listSettingDifferences } from '../source/comparison/settings.ts';
 
 type Region = { readonly context: RegionContext; readonly hosts: Pick<Hosts, 'run'> };
 type Node = Region & { readonly host: string };
@@ -88,8 +89,13 @@ async function compareSource(node: Node, files: StateFiles): Promise<Message[]> 
   const ofAgent = placeValues(isSynchronous ? [['synchronous_standby_names', '(the standbys)']] : []);
   const next = new Map([...transition.next, ...ofAgent]);
   const use = { ...former.use, limits: Object.fromEntries(former.inForce) };
+  const notes = listChangeNotes(node.host, { ...transition, next }, false);
+  const changes = notes.flatMap((note) => (note.code === 'SETTINGS_CHANGE' ? note.changes : []));
+  const { move } = node.context;
+  const isCompared = spec.postgres.source?.backup === undefined && move !== 'follow' && move !== 'prepare';
   return [
-    ...listChangeNotes(node.host, { ...transition, next }, false),
+    ...notes,
+    ...listDifferenceFindings(isCompared ? listSettingDifferences(node.context, changes, former.configured) : []),
     ...listExceededLimits(node.host, { use, next, version: layout.version }),
   ];
 }
@@ -130,11 +136,13 @@ async function readDirectory(node: Node, source: UpgradeSource): Promise<FormerS
   return { ...(await readStored(node, decodeStateFiles(files), bindir)), isConfigOutside };
 }
 
-/** A base backup has no slots, and the source keeps its receivers. */
+/** Only a cutover carries slots, and the source keeps its receivers. */
 async function readClone(node: Node, login: Login): Promise<Transition> {
   const source = await readSourceServer(node, login);
   const { definitions } = await readNewInstance(node, ['--no-locale']);
-  const former = { ...source, use: { ...source.use, slots: [], receivers: [] } };
+  const isFollowed = node.context.spec.postgres.source?.clone?.follow === true;
+  const slots = source.use.slots.filter(({ logical }) => logical && isFollowed);
+  const former = { ...source, use: { ...source.use, slots, receivers: [] } };
   return { former, definitions, next: keepFixed(former, await predictCarried(node, former)) };
 }
 
@@ -146,7 +154,7 @@ async function readDump(node: Node, login: Login | undefined): Promise<Transitio
       : await readSourceServer(node, login);
   const { definitions, configured } = await readNewInstance(node, listInitdbOptions(node.context.spec));
   const former = { ...source, use: { ...noUse, connections: source.use.connections } };
-  return { former, definitions, next: predictDumpedSettings(node.context, former, configured) };
+  return { former, definitions, next: await predictAppended(node, former, selectMovedSettings(former), configured) };
 }
 
 /** The upgrade leaves the slots behind, and pg_upgrade itself refuses prepared transactions. */
@@ -154,14 +162,28 @@ async function readUpgrade(node: Node, key: UpgradeSource): Promise<Transition> 
   const source = await readDirectory(node, key);
   const { definitions, configured } = await readNewInstance(node, []);
   const former = { ...source, use: { ...source.use, slots: [], prepared: 0 } };
-  return { former, definitions, next: keepFixed(former, predictUpgradedSettings(node.context, former, configured)) };
+  const initial = new Map([...configured, ...listUpgradeDefaults(node.context, former)]);
+  return {
+    former,
+    definitions,
+    next: keepFixed(former, await predictAppended(node, former, former.configured, initial)),
+  };
+}
+
+/** For a new instance, to whose postgresql.conf the source's settings are appended. */
+function predictAppended(node: Node, former: FormerServer, moved: Values, initial: Values): Promise<NextSettings> {
+  return predictCarried(node, { ...former, configured: moved, altered: [], isConfigOutside: false }, initial);
 }
 
 const keepFixed = ({ inForce }: FormerServer, next: NextSettings): NextSettings =>
   new Map([...next, ...placeValues(selectValues(inForce, (name) => fixedNames.includes(name)))]);
 
 /** The source loses the values that the node's PostgreSQL refuses, and `ssl` if the node lacks the certificate. */
-async function predictCarried({ context, hosts, host }: Node, former: FormerServer): Promise<NextSettings> {
+async function predictCarried(
+  { context, hosts, host }: Node,
+  former: FormerServer,
+  initial?: Values,
+): Promise<NextSettings> {
   const tested = selectValues(
     former.configured,
     (name, value) => (former.definitions.has(name) || name.startsWith('ssl_')) && isPrintable(name, value),
@@ -171,5 +193,5 @@ async function predictCarried({ context, hosts, host }: Node, former: FormerServ
   const unusable = refused
     .map(({ name }) => name.replace(/^ssl_(cert|key)_file$/, 'ssl'))
     .filter((name) => !/^ssl_(\w+_file|library)$|^log_directory$/.test(name));
-  return predictCarriedSettings(context, former, unusable);
+  return predictCarriedSettings(context, former, unusable, initial);
 }

@@ -43,7 +43,7 @@ type ServerAnswers = z.infer<typeof serverAnswersSchema>;
  * An old server or a role without privileges answers only some of the questions. A role that may only replicate answers
  * the last one. They are asked in turn, because the sessions are counted.
  */
-async function askServer(client: Client): Promise<ServerAnswers> {
+export async function askServer(client: Client): Promise<ServerAnswers> {
   const prologue = 'SET search_path = pg_catalog; SET statement_timeout = 0; SET role = none';
   const ask = (sql: string) => askPsql(client, ['-c', prologue, '-c', sql]);
   const settings = await ask(settingsSql);

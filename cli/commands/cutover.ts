@@ -1,7 +1,6 @@
 // cfha cutover
 import { declareCommand } from '../declaration.ts';
 import { changeOptions, planOptions, regionFilePositional, undoOptions } from '../options/shared.ts';
-import { declareSwitch } from '../options/values.ts';
 
 export const cutoverDeclaration = declareCommand({
   word: 'cutover',
@@ -11,27 +10,39 @@ export const cutoverDeclaration = declareCommand({
   effect: 'changes data',
   positionals: { file: regionFilePositional },
   options: {
-    abort: declareSwitch('Give the move up: drop the slots on the old server, and delete the copies on the nodes'),
+    rehearse: {
+      type: 'boolean',
+      conflicts: ['abort'],
+      describe: 'Try the cutover on a throw-away copy, and print the differences from the old server and the downtime',
+    },
+    abort: {
+      type: 'boolean',
+      describe: 'Give the move up: drop the slots on the old server, and delete the copies on the nodes',
+    },
     ...undoOptions,
     ...planOptions,
     ...changeOptions,
   },
   examples: [
     ['cfha bootstrap region.yaml', 'with postgres.source.clone.follow: build the region, while the old server works'],
-    ['cfha cutover region.yaml --plan', 'see whether the region is ready, and the steps'],
+    ['cfha cutover region.yaml --rehearse', 'prove the move, while the old server works'],
+    ['cfha cutover region.yaml --plan', 'only the quick comparisons, and the steps'],
     ['cfha cutover region.yaml', 'take over; after an interruption, run the command again'],
     ['cfha cutover region.yaml --abort', 'stay on the old server'],
   ],
   exitCodes: {
     0: 'done',
     1: 'failed; the same command continues',
-    2: 'refused or not confirmed; nothing was changed',
+    2: 'refused or not confirmed, or the rehearsal has found a difference; nothing was changed',
     3: 'done, and some settings wait for a restart of PostgreSQL',
     130: 'interrupted',
   },
-  run: async ({ abort, ...options }, { terminal }) => {
+  run: async ({ abort, rehearse, ...options }, { terminal }) => {
     const { bootstrapCommand } = await import('../../bootstrap/command.ts');
     const fixed = { check: false, restart: false, removeForeign: false, confirmation: { yes: options.yes } };
-    return bootstrapCommand({ ...options, ...fixed, move: abort ? 'abort' : 'cutover' }, terminal());
+    return bootstrapCommand(
+      { ...options, ...fixed, move: abort === true ? 'abort' : rehearse === true ? 'rehearse' : 'cutover' },
+      terminal(),
+    );
   },
 });

@@ -1,14 +1,6 @@
-// Derives the keys that let the applications of an existing server into a new region. Pure.
-import {
-  canAdmitLogin,
-  describeInadmissibleLogins,
-  findRefusedLogins,
-  selectDistinct,
-} from '../../bootstrap/source/findings/logins.ts';
+// Derives the keys that name the databases of an existing server in a new region. Pure.
 import { findValueAt } from '../../lib/config-file/yaml-file.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
-import { isInNetwork } from '../../lib/host/network/address.ts';
-import { findAddressOverlap } from '../../region/access/rule-overlap.ts';
 import { regionFileSchema, type RegionSpec } from '../../region/file/schema.ts';
 import { databaseName, roleName } from '../../region/file/schema/names.ts';
 import { manageiqAnswers, questions, type Answers } from '../answers/questions.ts';
@@ -54,18 +46,15 @@ function deriveLists(spec: RegionSpec, survey: SourceSurvey) {
   const owned = listOwnedDatabases(survey).filter(
     ({ name, owner }) => name !== main.name && owner !== replication.user,
   );
-  const refused = findRefusedLogins(spec, selectDistinct(survey.logins));
-  const logins = refused.filter(canAdmitLogin);
-  const names = new Set([...owned.map(({ owner }) => owner), ...logins.map(({ role }) => role)]);
+  const names = new Set(owned.map(({ owner }) => owner));
   const mayNotLogIn = (role: string) => owned.some(({ owner, mayLogIn }) => owner === role && !mayLogIn);
   const lists = {
     databases: owned.map(({ name, owner }) => ({ name, owner })),
     roles: [...names]
       .filter((name) => name !== main.owner && name !== replication.user)
       .map((name) => ({ name, ...(mayNotLogIn(name) && { login: false }) })),
-    access: listRules(spec, logins),
   };
-  return { lists, notes: [...listOwnerNotes(spec, survey), ...describeInadmissibleLogins(refused)] };
+  return { lists, notes: listOwnerNotes(spec, survey) };
 }
 
 function listOwnerNotes({ postgres: { database } }: RegionSpec, { databases }: SourceSurvey): readonly string[] {
@@ -74,22 +63,4 @@ function listOwnerNotes({ postgres: { database } }: RegionSpec, { databases }: S
   const found =
     owner === undefined ? `has no database ${database.name}` : `has ${owner} as the owner of ${database.name}`;
   return [cleanLine(`Check postgres.database: the old server ${found}`)];
-}
-
-/** A session in a client network admits that whole network, because the application's other hosts may be idle now. */
-function listRules({ postgres: { clients } }: RegionSpec, logins: SourceSurvey['logins']) {
-  const rules = logins.flatMap(({ role, database, address }) => {
-    const networks = clients.filter((network) => address === undefined || isInNetwork(address, network));
-    return (address !== undefined && networks.length === 0 ? [address] : networks).map((from) => ({
-      database,
-      role,
-      address: from,
-    }));
-  });
-  // A region file may have no rule that an earlier one hides.
-  const hides = (first: (typeof rules)[number], second: (typeof rules)[number]): boolean =>
-    first.database === second.database &&
-    first.role === second.role &&
-    (first.address === second.address || findAddressOverlap(first.address, second.address) === 'all');
-  return rules.filter((rule, n) => !rules.slice(0, n).some((earlier) => hides(earlier, rule)));
 }

@@ -14,6 +14,7 @@ import {
 } from './questions.ts';
 import { surveySource, type SourceServer, type SourceSurvey } from '../../bootstrap/source/look/survey.ts';
 import { isWithoutTls } from '../../lib/postgres/client/failure.ts';
+import { formatNames } from '../../bootstrap/source/findings/move-notes.ts';
 
 /** `keys`: those below `postgres`. `typedPassword`: one that the server has accepted, and that no file has yet. */
 export type SourceAnswers = Readonly<{
@@ -131,12 +132,18 @@ function findVersionConflicts(version: string | undefined, survey: SourceSurvey 
 /** A dump suits every version, so it is also the way for a server that could not be read. */
 function chooseWay(login: object, survey: SourceSurvey | undefined, version: string | undefined): object {
   const canClone = survey?.isSuperuser === true && String(survey.major) === version;
-  return canClone ? { clone: { ...login, follow: true } } : { dump: login };
+  return canClone ? { clone: { ...login, follow: true } } : { dump: { ...login, stop: true } };
 }
 
 function listMoveNotes(survey: SourceSurvey | undefined): readonly string[] {
-  if (survey === undefined) return ['Add the applications that the plan names to postgres.roles and postgres.access'];
-  return survey.isSuperuser
-    ? ['Check postgres.access: it admits the owners of databases, and the roles that are connected now']
-    : ['Name a superuser in postgres.source.dump: this user can neither dump the server nor see all its clients'];
+  if (survey === undefined) return [];
+  if (!survey.isSuperuser) return ['Name a superuser in postgres.source.dump: this user cannot dump the server'];
+  const { rules, md5Roles } = survey;
+  const shownRules = rules.length === 0 ? '' : `: ${formatNames(rules)}`;
+  return [
+    `The old server’s access rules move with it, and precede those of postgres.clients${shownRules}`,
+    ...(md5Roles.length === 0
+      ? []
+      : [`The passwords of ${formatNames(md5Roles)} keep their md5 hashes, which those rules admit as today`]),
+  ];
 }

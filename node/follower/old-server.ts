@@ -1,14 +1,12 @@
-// Reads the old server that the nodes follow, and stops it for the cutover. cfha has only SQL there, as a superuser.
+// Reads the old server that the nodes follow. cfha has only SQL there, as a superuser.
 import { z } from 'zod';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
-import { defineNodeCall } from '../../lib/host/node-calls/call.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { formatErrorMessage } from '../../lib/host/system-error.ts';
-import { readSqlState } from '../../lib/postgres/client/failure.ts';
 import { openSession, translateSslMode, type Session } from '../../lib/postgres/client/session.ts';
 import { standbyLimitNames } from '../../lib/postgres/settings/standby-limits.ts';
-import { requireFollowerRecord, saveFollowerRecord, sourceAddressSchema } from './record.ts';
+import { sourceAddressSchema } from './record.ts';
 
 export const loginSchema = sourceAddressSchema.extend({ password: z.string() });
 export type Login = z.infer<typeof loginSchema>;
@@ -17,6 +15,8 @@ const name = z.string().transform((text) => cleanLine(text));
 
 const oldServerSchema = z.object({
   isStandby: z.boolean(),
+  /** The end of its WAL. */
+  position: z.string().nullable(),
   isSuperuser: z.boolean(),
   /** Whether the superuser postgres may log in, as which cfha works on the nodes. */
   hasServiceRole: z.boolean(),
@@ -35,6 +35,8 @@ const oldServerSchema = z.object({
   ),
   /** The physical standbys, each by its slot or else by its address. */
   standbys: z.array(name),
+  /** Null unless Patroni is connected. */
+  patroni: z.object({ isPaused: z.boolean(), ignoredSlots: z.array(z.string().regex(/^\w+$/)) }).nullable(),
 });
 
 export const oldServerStateSchema = z.union([oldServerSchema, z.object({ problem: z.string() })]);
@@ -45,6 +47,7 @@ const stateSql = `WITH here AS (
   SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END AS lsn)
 SELECT json_build_object(
   'isStandby', pg_is_in_recovery(),
+  'position', (SELECT lsn FROM here),
   'isSuperuser', current_setting('is_superuser') = 'on',
   'hasServiceRole', EXISTS (SELECT FROM pg_roles WHERE rolname = 'postgres' AND rolsuper AND rolcanlogin),
   'limitsSlots', current_setting('max_slot_wal_keep_size') <> '-1',
@@ -55,7 +58,17 @@ SELECT json_build_object(
     FROM here, pg_replication_slots LEFT JOIN pg_stat_replication ON pid = active_pid WHERE slot_type = 'physical'),
   'standbys', (SELECT coalesce(json_agg(coalesce(slot_name::text, host(client_addr), 'local')), '[]')
     FROM pg_stat_replication LEFT JOIN pg_replication_slots ON pid = active_pid
-    WHERE state IN ('catchup', 'streaming') AND slot_type IS DISTINCT FROM 'logical'))::text AS state`;
+    WHERE state IN ('catchup', 'streaming') AND slot_type IS DISTINCT FROM 'logical' AND replay_lsn IS NOT NULL))::text AS state`;
+
+// Patroni keeps a copy of the cluster's configuration in the data directory (save_cache in patroni/config.py).
+const patroniSql = `SELECT json_build_object('isPaused', coalesce(config->>'pause' = 'true', false), 'ignoredSlots',
+  ARRAY(SELECT slot->>'name' FROM jsonb_array_elements(nullif(config->'ignore_slots', 'null')) slot WHERE slot->>'name' ~ '^[a-z0-9_]+$'))::text AS state
+FROM (SELECT pg_read_file('patroni.dynamic.json', 0, 1048576, true)::jsonb AS config) file
+WHERE EXISTS (SELECT FROM pg_stat_activity WHERE application_name ~ '^Patroni')`;
+
+const sessionSql = `SET search_path = pg_catalog; SET role = none; SET default_transaction_read_only = off;
+SET default_transaction_isolation = 'read committed';
+SELECT set_config(name, '0', false) FROM pg_settings WHERE name IN ('lock_timeout', 'transaction_timeout', 'idle_session_timeout')`;
 
 /** Throws `OperationalError` if the login or a statement fails. `timeoutMs` limits each statement. */
 export async function withOldServer<T>(
@@ -71,9 +84,12 @@ export async function withOldServer<T>(
       ...target,
       ...limits,
       passwords: 'md5',
+      // A server of version 9 lacks some of cfha's usual settings.
+      settings: 'of the server',
       ...translateSslMode(sslmode),
       as: getOwnIdentity(),
     });
+    await session.query(sessionSql);
     return await work(session);
   } catch (error) {
     throw new OperationalError(`${address} port ${port}: ${cleanLine(formatErrorMessage(error))}`);
@@ -83,8 +99,15 @@ export async function withOldServer<T>(
 }
 
 export async function queryOldServer(session: Session): Promise<OldServer> {
-  const [row] = await session.query(stateSql);
-  return oldServerSchema.parse(JSON.parse(String(row?.['state'])));
+  const ask = async (sql: string): Promise<unknown> =>
+    JSON.parse(
+      z
+        .string()
+        .catch('null')
+        .parse((await session.query(sql))[0]?.['state']),
+    );
+  const state = oldServerSchema.omit({ patroni: true }).parse(await ask(stateSql));
+  return { ...state, patroni: state.isSuperuser ? oldServerSchema.shape.patroni.parse(await ask(patroniSql)) : null };
 }
 
 export function readOldServer(login: Login): Promise<OldServerState> {
@@ -93,60 +116,6 @@ export function readOldServer(login: Login): Promise<OldServerState> {
 
 /** A checkpoint may take as long as the server needs to write its buffers. */
 export const checkpointLimitMs = 86_400_000;
-
-// A program of COPY runs in the data directory. With standby.signal there, the server starts only as a standby.
-const barSql = "COPY (SELECT WHERE false) TO PROGRAM 'touch standby.signal && sync standby.signal .'";
-const positionSql = `SELECT pg_current_wal_insert_lsn()::text AS lsn,
-  split_part(pg_read_file('postmaster.pid'), E'\\n', 1)::int AS pid`;
-
-/** A fast shutdown ends the sessions, writes a last checkpoint, and waits until each standby has received that. */
-async function shutDown(session: Session, pid: number): Promise<void> {
-  try {
-    await session.query(`COPY (SELECT WHERE false) TO PROGRAM 'kill -INT ${pid}'`);
-  } catch (error) {
-    // The shutdown may end this session, or its program, first. The first node's follower proves the shutdown.
-    if (![undefined, '57P01', '38000'].includes(readSqlState(error))) throw error;
-  }
-}
-
-/** Does nothing if the server is a standby already. The call outlives its caller, so no kill comes between its steps. */
-export const stopOldServerCall = defineNodeCall({
-  name: 'stop-old-server',
-  request: loginSchema,
-  answer: z.void(),
-  run: (login) =>
-    withOldServer(
-      login,
-      async (session) => {
-        if ((await queryOldServer(session)).isStandby) return;
-        const record = requireFollowerRecord();
-        // The clients still work during this checkpoint, which makes that of the shutdown short.
-        await session.query('CHECKPOINT');
-        await session.query(barSql);
-        const position = z.object({ lsn: z.string().regex(/^[0-9A-F]+\/[0-9A-F]+$/), pid: z.int().min(1) });
-        const { lsn, pid } = position.parse((await session.query(positionSql))[0]);
-        saveFollowerRecord({ ...record, stopLsn: lsn });
-        await shutDown(session, pid);
-      },
-      checkpointLimitMs,
-    ),
-});
-
-// A cutover that failed before the shutdown has left this file, with which the next start would be read-only.
-const findBarSql = "SELECT WHERE NOT pg_is_in_recovery() AND (pg_stat_file('standby.signal', true)).size IS NOT NULL";
-const unbarSql = "COPY (SELECT WHERE false) TO PROGRAM 'rm standby.signal && sync .'";
-
-/** Leaves the old server as it was before the move. */
-export const dropSlotsCall = defineNodeCall({
-  name: 'drop-follower-slots',
-  request: z.object({ login: loginSchema, slots: z.array(z.string()) }),
-  answer: z.void(),
-  run: ({ login, slots }) =>
-    withOldServer(login, async (session) => {
-      if ((await session.query(findBarSql)).length > 0) await session.query(unbarSql);
-      await dropSlots(session, slots);
-    }),
-});
 
 /** A WAL sender may outlive its standby by a moment, or by wal_sender_timeout after a power loss. */
 export async function dropSlots(session: Session, slots: readonly string[]): Promise<void> {

@@ -74,3 +74,12 @@ export async function findOwner(exec: Exec, { user }: Follower): Promise<User> {
   if (found === undefined) throw new OperationalError(`the user ${user} does not exist`);
   return found;
 }
+
+/** On the first node, from the old server's last record until Pacemaker runs the region: where that record ends. */
+export const endPositionFile = '/var/lib/cfha/cutover-end';
+
+export const readEndPosition = (): string | undefined => readText(endPositionFile)?.trim();
+
+export function saveEndPosition(lsn: string): void {
+  replaceFile(endPositionFile, `${lsn}\n`, { uid: 0, gid: 0, mode: 0o600 });
+}

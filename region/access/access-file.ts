@@ -31,6 +31,12 @@ export type AccessRecord = {
 /** The comment at the end of each pg_hba.conf line that bootstrap writes. */
 export const regionLineMarker = ' # cfha';
 
+/** The comment at the end of each line that a move has carried over. No run of bootstrap removes such a line. */
+export const carriedLineMarker = ' # from the old server';
+
+export const isCarried = ({ text, rule }: AccessRecord): boolean =>
+  typeof rule === 'object' && text.trimEnd().endsWith(carriedLineMarker);
+
 /** Returns the text of an entry without the mark of bootstrap, and without the blanks around it. */
 export function removeMarker(text: string): string {
   return text

@@ -1,7 +1,7 @@
 // Merges the region file's access rules into a node's pg_hba.conf. An administrator's lines keep their places and their
 // order.
 import { findConflict, type RegionRule } from './conflicts.ts';
-import { regionLineMarker, parseAccessFile, removeMarker, type AccessRecord } from './access-file.ts';
+import { regionLineMarker, parseAccessFile, removeMarker, isCarried, type AccessRecord } from './access-file.ts';
 
 /** A line of pg_hba.conf that PostgreSQL cannot read: its number, and PostgreSQL's error message. */
 export type InvalidLine = { readonly line: number; readonly error: string };
@@ -96,7 +96,7 @@ const hasRuleText = ({ text, rule }: AccessRecord, line: string): boolean =>
 /**
  * Returns the existing lines of pg_hba.conf with the region file's rules inserted. A missing rule goes before the next
  * of these rules that pg_hba.conf has already. Without such a rule, it goes after the last one that is present, or at
- * the top.
+ * the top. The rules of an old server follow those of `postgres.access`.
  */
 function insertRegionRules(records: readonly AccessRecord[], rules: readonly RegionRule[]): MergedLine[] {
   const places: MergedLine[] = [];
@@ -107,6 +107,11 @@ function insertRegionRules(records: readonly AccessRecord[], rules: readonly Reg
     if (found >= 0) {
       places.push(...rules.slice(next, found).map((entry) => ({ entry })), { entry: rules[found], record });
       next = found + 1;
+      end = places.length;
+    } else if (isCarried(record)) {
+      const earlier = rules.slice(next).filter(({ isLast }) => isLast !== true);
+      places.push(...earlier.map((entry) => ({ entry })), { record });
+      next += earlier.length;
       end = places.length;
     } else if (!record.marked && !rules.some(({ text }) => hasRuleText(record, text))) places.push({ record });
   }
@@ -123,9 +128,10 @@ function findRemovalReason(
   options: AccessMergeOptions,
 ): string | undefined {
   if (record.rule === undefined) return undefined;
-  if (options.removeForeign) return '--remove-foreign';
+  if (options.removeForeign && !isCarried(record)) return '--remove-foreign';
   const error = options.invalid.find(({ line }) => line === record.line)?.error;
   if (error !== undefined) return `PostgreSQL cannot read this line, and would not start: ${error}`;
+  if (isCarried(record)) return undefined;
   const after = rest.flatMap(({ entry }) => (entry === undefined ? [] : [entry]));
   return findConflict(record, { all: options.rules, after });
 }

@@ -14,6 +14,8 @@ export type RegionRule = {
    * for clients.
    */
   readonly isForCluster: boolean;
+  /** True for a rule of `postgres.clients`. Only these follow the rules of an old server. */
+  readonly isLast?: boolean;
 };
 
 /**

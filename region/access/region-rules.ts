@@ -35,14 +35,12 @@ export function listRegionRules(spec: RegionSpec, passwords: Passwords['access']
       (peer) => `${host} ${database.name} ${database.owner} ${peer} scram-sha-256`,
     ),
   ];
-  const others = [
-    ...access.map((rule, index) => formatAccessLine(rule, isEncrypted, passwords[index])),
-    ...clients.map((network) => `${host} ${database.name} ${database.owner} ${network} scram-sha-256`),
-  ];
-  return [
-    ...[...new Set(clusterLines)].map((text) => buildRegionRule(text, true)),
-    ...[...new Set(others)].filter((text) => !clusterLines.includes(text)).map((text) => buildRegionRule(text, false)),
-  ];
+  const accessLines = access.map((rule, index) => formatAccessLine(rule, isEncrypted, passwords[index]));
+  const clientLines = clients.map((network) => `${host} ${database.name} ${database.owner} ${network} scram-sha-256`);
+  return [...new Set([...clusterLines, ...accessLines, ...clientLines])].map((text) => ({
+    ...buildRegionRule(text, clusterLines.includes(text)),
+    isLast: !clusterLines.includes(text) && !accessLines.includes(text),
+  }));
 }
 
 /**

@@ -1,11 +1,11 @@
 // Declares the keys of the region file: description, type and default. docs/reference/region-file.md and the JSON
 // Schema are generated from these declarations.
-import type * as z from 'zod';
+import * as z from 'zod';
 import { declareSshKeys } from '../../lib/config-file/ssh-values.ts';
 import { preferredPrimaryKey, readersVipKey, warmStandbyKey } from './schema/placement.ts';
 import { duration } from '../../lib/config-file/unit-values.ts';
 import { defaultFailureTimeoutSeconds } from '../../meta/watcher.ts';
-import { acceptableCodes } from '../messages.ts';
+import { acceptableCodes, differenceIdPattern, retiredCodes } from '../messages.ts';
 import { isHostNameOrDomain } from './schema/access.ts';
 import { agentSchema } from './schema/agent.ts';
 import { feedServiceSchema } from './schema/feed.ts';
@@ -30,6 +30,8 @@ import {
   text,
   trueOrFalse,
   valueList,
+  registerExpectedValue,
+  formatSuggestion,
 } from '../../lib/config-file/values.ts';
 import { nodeSchema } from './schema/node.ts';
 import { postgresSchema } from './schema/postgres.ts';
@@ -41,8 +43,18 @@ import { poolersSchema } from './schema/poolers.ts';
 import { maintenanceSchema, scanSchema } from '../../lib/jobs/settings.ts';
 import { regionBackupSchema } from './schema/repository.ts';
 import { declareTurnOffKey } from '../../lib/config-file/turn-off-key.ts';
+import { findClosestWord } from '../../lib/host/did-you-mean.ts';
 
-const [firstCode = '', ...moreCodes] = acceptableCodes;
+const [firstCode = '', ...moreCodes] = [...acceptableCodes, ...retiredCodes];
+const acceptedText = 'the code of a warning or a note, or the id of a difference';
+const describeAcceptable = ({ input }: { input?: unknown }): string =>
+  acceptedText + formatSuggestion(findClosestWord(String(input), acceptableCodes));
+const accepted = registerExpectedValue(
+  z.union([oneOf([firstCode, ...moreCodes]), z.string().regex(differenceIdPattern, { error: describeAcceptable })], {
+    error: describeAcceptable,
+  }),
+  acceptedText,
+);
 
 export const regionFileSchema = mapping({
   region: key(
@@ -246,7 +258,7 @@ export const regionFileSchema = mapping({
     'the limits of each drill',
   ),
   accept: key(
-    valueList(oneOf([firstCode, ...moreCodes]), 'a list of codes', [0, 100]).default([]),
+    valueList(accepted, 'a list of codes', [0, 100]).default([]),
     'warnings of the preflight that are accepted, and notes that are hidden ([codes](messages.md#warnings-of-the-preflight))',
     'none',
   ),

@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { staticChecks } from '../../verify/static/checks.ts';
 
-/** `sections`: the former headings, each with its present address. All addresses start at docs/. */
+/** `sections`: the former headings, each with its present address. Each starts in the folder of its page. */
 type Forward = Readonly<{ to: string; sections?: Readonly<Record<string, string>> }>;
 
 const pairSections = {
@@ -30,7 +30,8 @@ const forwards: Readonly<Record<string, Forward>> = {
       TLS: 'build/access-and-tls.md#tls',
     },
   },
-  'bring-your-database.md': { to: 'build/bring-your-database.md' },
+  'bring-your-database.md': { to: 'build/move.md' },
+  'build/bring-your-database.md': { to: 'move.md' },
   'clients.md': {
     to: 'build/clients.md',
     sections: { 'A switchover without errors': 'build/clients.md#a-switchover-without-errors' },
@@ -96,7 +97,7 @@ function formatVerifyForward(): string {
 
 /** `folder`: the docs/ of a package. */
 export function writeForwardingPages(folder: string): void {
-  mkdirSync(folder, { recursive: true });
+  mkdirSync(join(folder, 'build'), { recursive: true });
   for (const [name, forward] of Object.entries(forwards)) writeFileSync(join(folder, name), formatForward(forward));
   writeFileSync(join(folder, 'verify.md'), formatVerifyForward());
 }

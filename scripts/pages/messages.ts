@@ -1,10 +1,20 @@
 // Generates docs/messages.md from the registry of codes.
 import { relative } from 'node:path';
-import { pairErrors, preflightErrors, preflightNotes, preflightWarnings, runFailures } from '../../region/messages.ts';
+import {
+  retiredCodes,
+  pairErrors,
+  preflightErrors,
+  preflightNotes,
+  preflightWarnings,
+  runFailures,
+} from '../../region/messages.ts';
 import { messagesPage, owners, type Owner } from '../../cli/codes/catalogues.ts';
 import { documentedMessages, listMessagesOf } from '../../cli/message-list.ts';
 import { formatAnchor, type DocumentedMessage, type MessageReference } from '../../explain/documented-message.ts';
 import { formatTable, replaceRepeatedCells, type Row } from '../markdown-table.ts';
+
+/** Releases have printed the addresses of these codes. */
+const formerAnchors = ['ADOPT_CONFIG', ...retiredCodes].map((code) => `<a id="${code}"></a>`).join('');
 
 type Messages = readonly DocumentedMessage[];
 
@@ -48,7 +58,7 @@ The preflight prints all its messages about all nodes at once, before it changes
 
 ### Errors of the preflight
 
-<a id="ADOPT_CONFIG"></a>cfha bootstrap changes nothing until they are corrected.
+${formerAnchors}cfha bootstrap changes nothing until they are corrected.
 
 ${formatPart(preflightErrors)}
 ### Warnings of the preflight

@@ -2,7 +2,7 @@
 // has added.
 import { describeCharacter, hiddenCharacter } from '../../../lib/host/files/saved-text.ts';
 import { getOwn } from '../../../lib/own-property.ts';
-import { formatRule } from '../../../region/access/access-file.ts';
+import { formatRule, isCarried } from '../../../region/access/access-file.ts';
 import type { RegionContext } from '../../context.ts';
 import type { Facts } from '../../look/facts.ts';
 import { listClientHostNames, type RegionSpec } from '../../../region/file/schema.ts';
@@ -49,20 +49,21 @@ export function listClientNameFindings(spec: RegionSpec, { hosts }: Facts, locat
 
 /**
  * Returns one note for each pg_hba.conf line that an administrator has added, with the nodes that have it and those
- * that lack it.
+ * that lack it. A line of an old server needs a note only if a node lacks it.
  */
 export function listManualAccessNotes(context: RegionContext, { hosts }: Facts): Message[] {
   const ours = Object.entries(hosts).filter(([, host]) => hasRegionData(context, host));
   const lines = ours.flatMap(([name, host]) =>
-    mergeHostAccess(context, host).foreign.map((record) => ({ name, line: record.line, rule: formatRule(record) })),
+    mergeHostAccess(context, host).foreign.map((record) => ({ name, record, rule: formatRule(record) })),
   );
-  return [...Map.groupBy(lines, ({ rule }) => rule)].map(([rule, places]) => {
+  return [...Map.groupBy(lines, ({ rule }) => rule)].flatMap(([rule, places]) => {
     const without = ours.map(([name]) => name).filter((name) => !places.some((place) => place.name === name));
+    if (without.length === 0 && places.every(({ record }) => isCarried(record))) return [];
     return {
       code: 'ACCESS_FOREIGN',
       file: context.accessFile.path,
       rule,
-      places: places.map(({ name, line }) => `${name} line ${String(line)}`).join(', '),
+      places: places.map(({ name, record }) => `${name} line ${String(record.line)}`).join(', '),
       without: without.join(', '),
     };
   });
@@ -79,7 +80,7 @@ export function listClearTextFindings(context: RegionContext, { hosts }: Facts):
     .flatMap(([host, found]) =>
       mergeHostAccess(context, found).foreign.flatMap((record): Message[] => {
         const roles = [...new Set(listRolesAdmittedWithoutTls(record, rules))].join(', ');
-        return roles === ''
+        return roles === '' || isCarried(record)
           ? []
           : [{ code: 'ACCESS_CLEAR_TEXT', host, line: record.line, rule: formatRule(record), roles }];
       }),

@@ -3,12 +3,13 @@
 import { z } from 'zod';
 import { decodeLosslessly, encodeLosslessly } from '../../../lib/host/files/lossless-text.ts';
 import { asUserArgv, type User } from '../../../lib/host/identity.ts';
-import type { Argv, Result } from '../../../lib/host/processes/exec.ts';
+import { OperationalError, type Argv, type Result } from '../../../lib/host/processes/exec.ts';
 import { parseConninfo } from '../../../lib/postgres/client/conninfo.ts';
 import type { InventoryDepth } from './inventory-sql.ts';
 import { expectSuccess, tryProgram, type ProgramOptions } from './programs.ts';
 import { formatSessionOptions } from '../../../lib/postgres/client/session-settings.ts';
 import { formatPrivateConnection } from '../../files/private-socket.ts';
+import { parseJson } from '../../../lib/json.ts';
 
 /** The new PostgreSQL instance while bootstrap is still creating it. */
 export const privateServerSchema = z.object({ bindir: z.string(), data: z.string(), port: z.number() }).readonly();
@@ -106,6 +107,24 @@ export async function runSql(...words: Parameters<typeof trySql>): Promise<strin
   return expectSuccess(await trySql(...words)).replace(/\n$/, '');
 }
 
+/** Returns the rows of a query. Throws `OperationalError` if one has another shape. */
+export async function selectRows<Row>(
+  client: Client,
+  database: string,
+  shape: z.ZodType<Row>,
+  query: string,
+): Promise<readonly Row[]> {
+  const lines = splitLines(await runSql(client, database, `SELECT row_to_json(r) FROM (${query}) r`));
+  const { data } = z.array(shape).safeParse(lines.map((line) => parseJson(line)));
+  if (data === undefined) throw new OperationalError('the answer of the server is invalid');
+  return data;
+}
+
+/** False also if the client cannot log in to the database postgres. */
+export async function isSuperuser(client: Client): Promise<boolean> {
+  return (await trySql(client, 'postgres', 'SHOW is_superuser')).stdout.trim() === 'on';
+}
+
 /** Like `trySql`, with the switches for `onlyIf`. These depend on the server's version, and on `depth`. */
 export async function tryScript(
   client: Client,
@@ -116,7 +135,7 @@ export async function tryScript(
   const traitsSql = "SELECT current_setting('server_version_num'), current_setting('is_superuser')";
   const traits = await trySql(client, database, traitsSql);
   if (traits.code !== 0) return { ...traits, stdout: '' };
-  const [number, isSuperuser] = traits.stdout.trim().split('|');
+  const [number, superuser] = traits.stdout.trim().split('|');
   const version = Number(number);
   // Only 0 and 1 reach the script, because psql would execute commands in a variable that a server has filled.
   const switches = Object.entries({
@@ -125,7 +144,7 @@ export async function tryScript(
     v12: version >= 120_000,
     v15: version >= 150_000,
     v16: version >= 160_000,
-    super: isSuperuser === 'on',
+    super: superuser === 'on',
     counts: depth !== 'catalog',
     hashes: depth === 'content' && version >= 120_000,
   });

@@ -53,6 +53,9 @@ const createRoles = `FOR one IN SELECT entry FROM public.source WHERE kind = 'ro
          ('rolcanlogin', 'LOGIN'), ('rolreplication', 'REPLICATION'), ('rolbypassrls', 'BYPASSRLS')) known (key, word) WHERE one ? key),
       (one->>'rolconnlimit')::integer, one->>'rolpassword') || coalesce(' VALID UNTIL ' || quote_literal(one->>'rolvaliduntil'), '');
     EXECUTE format('COMMENT ON ROLE %I IS %L', one->>'rolname', one->>'comment');
+  END LOOP;
+  FOR one IN SELECT entry FROM public.source WHERE kind = 'role' AND entry->>'rolname' = current_user LOOP
+    EXECUTE format('ALTER ROLE %I PASSWORD %L', one->>'rolname', one->>'rolpassword');
   END LOOP;`;
 
 // Since version 16, several roles may have granted the same membership. The options of these grants are combined with
@@ -94,8 +97,8 @@ const grantPrivileges = `FOR one IN SELECT entry FROM public.source WHERE kind =
   END LOOP;`;
 
 /**
- * Applies the definitions in the table `source` to the new instance, whose tablespaces exist already. The superuser is
- * not changed.
+ * Applies the definitions in the table `source` to the new instance, whose tablespaces exist already. The superuser gets
+ * only the password.
  */
 export const createGlobalsSql = `DO $do$
 DECLARE one jsonb; name text; value text;

@@ -1,7 +1,6 @@
 // Copies a running server into the new instance with pg_dump (`postgres.source.dump`). The server can have an earlier
 // major version. These are calls of the service user, in the order of a move.
 import { availableParallelism } from 'node:os';
-import { extendFile } from '../../../lib/host/files/disk.ts';
 import { createMark, isPresent, makePrivateDirectory, removeTree } from '../../../lib/host/files/tree.ts';
 import { keepFilesPrivate } from '../../../lib/host/files/umask.ts';
 import { defineNodeCall, type NodeTools } from '../../../lib/host/node-calls/call.ts';
@@ -29,24 +28,6 @@ const locateWork = (data: string): string => `${data}/cfha-dump`;
 
 /** While this file exists, the tables of all tablespaces go into the data directory. */
 const locateFlatMark = (data: string): string => `${locateWork(data)}/no-tablespaces`;
-
-const preloadSql = `SELECT name || ' = ''' || replace(replace(replace(current_setting(name), chr(92), repeat(chr(92), 2)), chr(10), chr(92) || 'n'), chr(39), repeat(chr(39), 2)) || chr(39)
-FROM pg_settings WHERE source IN ('configuration file', 'command line') AND (name = 'shared_preload_libraries' OR name LIKE '%.%')`;
-
-/**
- * Runs before the instance starts. Some extensions can be created only while their library is preloaded. cfha.conf is
- * included later, so the region file's settings prevail.
- */
-export const copyPreloadCall = defineNodeCall({
-  name: 'dump-preload',
-  request: serverCopySchema,
-  answer: remarksSchema,
-  run: async (request) => {
-    const lines = expectSuccess(await trySql(toClients(request).source, 'postgres', preloadSql));
-    extendFile(`${request.server.data}/postgresql.conf`, (text) => text + lines);
-    return [];
-  },
-});
 
 /**
  * An error message could quote a statement with a password verifier, so psql runs with VERBOSITY=terse. The logging of

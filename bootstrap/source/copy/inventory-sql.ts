@@ -211,12 +211,6 @@ export const serverRemarksSql = [
   remarkOfServer(
     `SELECT 'read-only', scope, '' FROM ${settings} WHERE setting ~* '^default_transaction_read_only=(on|t|y|1)' AND scope !~ '^role '`,
   ),
-  onlyIf(
-    'super',
-    remarkOfServer(
-      `SELECT 'superuser password', rolname, '' FROM pg_authid WHERE rolname = 'postgres' AND rolpassword IS NOT NULL`,
-    ),
-  ),
   onlyIf('v94', remarkOfServer(`SELECT 'slot', slot_name, '' FROM pg_replication_slots`)),
   onlyIf(
     'v10',

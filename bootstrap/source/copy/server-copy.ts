@@ -3,9 +3,15 @@ import { z } from 'zod';
 import { privateServerSchema, toPrivateClient, type Client } from './clients.ts';
 import { destinationSchema } from './tablespaces.ts';
 
-/** `server`: the new instance. `source`: the connection string of the running server. */
+/** `server`: the new instance. `source`: the connection string of the running server. `stops`: whether the move shuts it down. */
 export const serverCopySchema = z
-  .object({ server: privateServerSchema, source: z.string(), password: z.string(), destination: destinationSchema })
+  .object({
+    server: privateServerSchema,
+    source: z.string(),
+    password: z.string(),
+    stops: z.boolean(),
+    destination: destinationSchema,
+  })
   .readonly();
 
 export type ServerCopy = z.infer<typeof serverCopySchema>;

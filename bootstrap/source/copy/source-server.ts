@@ -1,7 +1,13 @@
 // Names the server of `postgres.source.clone` or `postgres.source.dump`.
 import { formatConninfo } from '../../../lib/postgres/client/conninfo.ts';
 
-export type SourceServer = Readonly<{ address: string; port: number; user: string; sslmode?: string | undefined }>;
+export type SourceServer = Readonly<{
+  address: string;
+  port: number;
+  user: string;
+  sslmode?: string | undefined;
+  stop?: boolean | undefined;
+}>;
 
 /** Returns the libpq connection string. */
 export function formatConnectionString({ address, port, user, sslmode }: SourceServer): string {

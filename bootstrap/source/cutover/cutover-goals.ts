@@ -2,41 +2,53 @@
 // before.
 import { buildGoalCall } from '../../../lib/host/node-calls/call.ts';
 import { pushCibArgv } from '../../../lib/pacemaker/pcs.ts';
-import { stopOldServerCall } from '../../../node/follower/old-server.ts';
-import { completeFollowerCall, flushFollowerCall, stopFollowerCall } from '../follower/server.ts';
+import { flushFollowerCall, stopFollowerCall, formatFollowerConnection } from '../follower/server.ts';
 import { cutoverCibCopies } from '../follower/state.ts';
 import type { RegionContext } from '../../context.ts';
-import { getHostFacts, type Facts } from '../../look/facts.ts';
+import { getHostFacts, type Facts, type HostFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../../plan/goal.ts';
 import { listResourceEditCommands } from '../../plan/goals/configuration.ts';
-import { listCopyStages } from '../../plan/goals/data/first-instance.ts';
+import { listCopyStages, listRefreshCommands } from '../../plan/goals/data/first-instance.ts';
 import { isManagedByPacemaker } from '../../plan/goals/data/standby-data.ts';
 import { listNodeNames } from '../../plan/goals/nodes.ts';
-import { getLogin, isOldServerStopped, listFollowingNodes, seenFrom } from './facts.ts';
+import { getLogin, isOldServerStopped, listFollowingNodes, seenFrom, hasEndedStream } from './facts.ts';
 import { forgetFollowerCommand } from './follow-goals.ts';
+import { formatConninfo } from '../../../lib/postgres/client/conninfo.ts';
+import { endPositionFile } from '../../../node/follower/record.ts';
+import { listAgentParameters } from '../../../region/file/schema.ts';
+import { serviceUser } from '../../files/data-directory.ts';
+import { completeFollowerCall, stopOldServerCall } from '../follower/stop.ts';
+import { buildSettleCollationsCommand } from '../goals/instance.ts';
+import { rebuildWalKeepSize, releaseRebuildWalCall } from '../indexes/calls.ts';
+import { listRehearsalRemovalCommands } from '../rehearsal/commands.ts';
 
 const { original, changed, ready } = cutoverCibCopies;
 
+/** The old server's files may have changed since the copy was made. */
+function listPreparationCommands(context: RegionContext): readonly Command[] {
+  const flush = buildGoalCall(flushFollowerCall, undefined);
+  return [
+    ...listRehearsalRemovalCommands(context),
+    ...listNodeNames(context).flatMap((node) => listRefreshCommands(seenFrom(context, node))),
+    buildSettleCollationsCommand(context, formatFollowerConnection(context.spec.postgres.port)),
+    ...listNodeNames(context).map((on) => ({ on, summary: 'write the buffers of the copy to disk', ...flush })),
+  ];
+}
+
 export function buildOldServerStoppedGoal(context: RegionContext): Goal {
-  const [on, login] = [context.layout.first.name, getLogin(context)];
+  const on = context.layout.first.name;
+  const login = getLogin(context);
   return {
     id: 'move/stopped',
-    title: `the old server ${login.address} is shut down, and can start only as a standby`,
-    lacks: (facts) => (isOldServerStopped(context, facts) ? [] : [`${login.address} is the primary`]),
+    title: `the old server ${login.address} is shut down, and cannot start again`,
+    lacks: (facts) => (isOldServerStopped(context, facts) ? [] : [`${login.address} runs`]),
     withinSeconds: 30,
-    effects: () => [
-      `${login.address} disconnects all clients for good; they wait some seconds for the region`,
-      'unlogged tables arrive empty, and replication slots stay on the old server',
-    ],
+    effects: () => [`${login.address} disconnects all clients for good; they wait for the region`],
     commands: (facts) => [
       { on, summary: 'remove the CIB of an interrupted cutover', run: ['rm', '-f', ready] },
       ...listResourceEditCommands(context, facts, cutoverCibCopies),
       { on, summary: 'keep the changed CIB for later', run: ['mv', changed, ready] },
-      ...listNodeNames(context).map((node) => ({
-        on: node,
-        summary: 'write the buffers of the copy to disk',
-        ...buildGoalCall(flushFollowerCall, undefined),
-      })),
+      ...(hasEndedStream(context, facts) ? [] : listPreparationCommands(context)),
       { on, summary: `shut down ${login.address}`, ...buildGoalCall(stopOldServerCall, login) },
     ],
   };
@@ -76,7 +88,28 @@ export function buildResourcesPushedGoal(context: RegionContext): Goal {
       ...(isManagedByPacemaker(context, facts)
         ? []
         : [{ on, summary: 'push the changed CIB to the cluster', run: pushCibArgv(ready, original) }]),
-      { on, summary: 'remove both CIB files', run: ['rm', '-f', ready, original] },
+      { on, summary: 'remove both CIB files', run: ['rm', '-f', ready, original, endPositionFile] },
     ],
+  };
+}
+
+/** The first node has kept the WAL of rebuilt indexes for the others, whose copies are from before the rebuild. */
+export function buildRebuildWalReleasedGoal(context: RegionContext): Goal {
+  const { spec, layout } = context;
+  const keepsWal = ({ settingLines = [] }: HostFacts): boolean =>
+    settingLines.some(({ name, value }) => name === 'wal_keep_size' && value === rebuildWalKeepSize);
+  const listKeepers = (facts: Facts): readonly string[] =>
+    listNodeNames(context).filter((node) => keepsWal(getHostFacts(facts, node)));
+  const connection = formatConninfo({
+    host: listAgentParameters(spec)['socketdir'] ?? '',
+    port: String(spec.postgres.port),
+  });
+  const release = buildGoalCall(releaseRebuildWalCall, { bindir: layout.bindir, connection }, serviceUser);
+  return {
+    id: 'move/wal-released',
+    title: 'no node keeps the WAL of rebuilt indexes',
+    lacks: (facts) => listKeepers(facts).map((node) => `${node} keeps that WAL`),
+    commands: (facts) =>
+      listKeepers(facts).map((on) => ({ on, summary: 'wait for the standbys, and release the WAL', ...release })),
   };
 }

@@ -5,6 +5,7 @@ import type { FollowerRecord } from '../../../node/follower/record.ts';
 import { judgeStream, type Stream } from '../../../node/follower/stream.ts';
 import type { RegionContext } from '../../context.ts';
 import type { Facts } from '../../look/facts.ts';
+import { isManagedByPacemaker } from '../../plan/goals/data/standby-data.ts';
 
 /** Throws for a region file without `postgres.source.clone`. */
 export function getLogin({ spec, passwords }: RegionContext): Login {
@@ -41,8 +42,16 @@ export function findStream(context: RegionContext, facts: Facts, node: string): 
 export const hasMovedIn = ({ layout }: RegionContext, facts: Facts): boolean =>
   getOwn(facts.hosts, layout.first.name)?.data.state === 'ours';
 
-/** Whether a cutover has stopped the old server, and no administrator has made it a primary again. */
+export const hasStopRecord = ({ layout }: RegionContext, facts: Facts): boolean =>
+  findRecord(facts, layout.first.name)?.stopLsn !== undefined;
+
+/** Whether the first node has the old server's last record, and streams no more. */
+export const hasEndedStream = (context: RegionContext, facts: Facts): boolean =>
+  hasMovedIn(context, facts) || findRecord(facts, context.layout.first.name)?.stage === 'complete';
+
+/** Whether a cutover has stopped the old server, and it has not started again. Once the region runs, it may be read. */
 export function isOldServerStopped(context: RegionContext, facts: Facts): boolean {
-  const isBarred = findRecord(facts, context.layout.first.name)?.stopLsn !== undefined;
-  return hasMovedIn(context, facts) || (isBarred && findOldServer(context, facts)?.isStandby !== false);
+  const old = findOldServer(context, facts);
+  if (isManagedByPacemaker(context, facts)) return old?.isStandby !== false;
+  return (hasStopRecord(context, facts) || hasMovedIn(context, facts)) && old === undefined;
 }

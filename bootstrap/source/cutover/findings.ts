@@ -7,25 +7,31 @@ import type { Message } from '../../../region/messages.ts';
 import type { RegionContext } from '../../context.ts';
 import type { Facts } from '../../look/facts.ts';
 import { listNodeNames } from '../../plan/goals/nodes.ts';
+import { goBackCommand, openReadOnlyCommand } from '../shutdown/bar.ts';
 import {
   findOldServer,
-  findRecord,
+  hasStopRecord,
   findStream,
   getLogin,
+  hasEndedStream,
   hasMovedIn,
-  isOldServerStopped,
   listFollowingNodes,
 } from './facts.ts';
 import { findFollowerProblem } from './follow-goals.ts';
+import { quoted } from '../../../lib/host/processes/shell.ts';
+import { isManagedByPacemaker } from '../../plan/goals/data/standby-data.ts';
 
 /** `remedy` has no full stop. */
 const refuse = (because: string, remedy: string): Message[] => [{ code: 'MOVE_REFUSED', because, remedy }];
 
-const goBack = 'remove standby.signal from its data directory, and start it';
+const goBack = `run \`${goBackCommand}\` in its data directory, start it, and run cfha cutover with --abort`;
 
 export function listMoveFindings(context: RegionContext, facts: Facts): Message[] {
-  if (isOldServerStopped(context, facts)) return listLateFindings(context, facts);
   const old = facts.followers?.get(context.layout.first.name)?.oldServer ?? { problem: 'it was not read' };
+  const isPrimary = findOldServer(context, facts)?.isStandby === false;
+  if (isPrimary && context.move === 'abort') return [];
+  if (hasEndedStream(context, facts) || (hasStopRecord(context, facts) && !isPrimary))
+    return listLateFindings(context, facts);
   if ('problem' in old) return [describeUnusable(context, old.problem)];
   const problem = findOldServerProblem(old);
   return problem === undefined ? listEarlyFindings(context, facts, old) : [describeUnusable(context, problem)];
@@ -33,34 +39,62 @@ export function listMoveFindings(context: RegionContext, facts: Facts): Message[
 
 /** While the old server is the primary. */
 function listEarlyFindings(context: RegionContext, facts: Facts, old: OldServer): Message[] {
-  const { move, layout } = context;
-  if (move === 'abort') return [];
-  if (findRecord(facts, layout.first.name)?.stage === 'complete')
-    return refuse(
-      'the old server is a primary again, after an interrupted cutover had ended the stream',
-      'Run cfha cutover with --abort, and then cfha bootstrap',
-    );
-  if (move === 'cutover') return listCutoverFindings(context, facts, old);
-  return old.limitsSlots ? [] : [{ code: 'SOURCE_SLOTS_UNLIMITED', address: getLogin(context).address }];
+  const slots = listNodeNames(context).map((node) => nameSlot(context.spec.region, node));
+  if (context.move === 'cutover' || context.move === 'rehearse') return listCutoverFindings(context, facts, old, slots);
+  const unlimited: Message[] = old.limitsSlots
+    ? []
+    : [{ code: 'SOURCE_SLOTS_UNLIMITED', address: getLogin(context).address }];
+  const { patroni } = old;
+  if (patroni === null || patroni.isPaused || slots.every((slot) => patroni.ignoredSlots.includes(slot)))
+    return unlimited;
+  const ignored = [...new Set([...patroni.ignoredSlots, ...slots])].map((name) => `{name: ${name}}`).join(', ');
+  return [
+    ...unlimited,
+    ...refuse(
+      'Patroni manages the old server, and would drop the slots of the nodes',
+      `Run \`patronictl edit-config --force --set ${quoted(`ignore_slots=[${ignored}]`)}\`, and wait until Patroni has read that`,
+    ),
+  ];
 }
 
 /** From here on the copies may be the only complete data, so only the cutover may continue. */
 function listLateFindings(context: RegionContext, facts: Facts): Message[] {
-  if (context.move === 'cutover')
-    return findOldServer(context, facts)?.isStandby === false
-      ? refuse(
-          'the old server accepts writes, and the data of the region follow it no more',
-          'Each side may have commits that the other lacks. To stay on that server, let the region serve no client. To use the region, shut that server down, and run cfha cutover again',
-        )
-      : [];
+  if (context.move === 'cutover') return listContinuationFindings(context, facts);
+  if (findOldServer(context, facts)?.isStandby === false) return refuseAfterGoingBack(context, facts);
   if (!hasMovedIn(context, facts))
     return refuse(
       'a cutover has stopped the old server',
-      `Run cfha cutover again. To stay on the old server instead: ${goBack}; then run cfha cutover with --abort`,
+      `Run cfha cutover again. To stay on the old server instead, ${goBack}`,
     );
-  return listFollowingNodes(facts).length > 0
+  return listFollowingNodes(facts).length > 0 || !isManagedByPacemaker(context, facts)
     ? refuse('a cutover is unfinished', 'Run cfha cutover again')
-    : refuse('the region has taken over already', 'Its data may be newer than those of the old server');
+    : refuse(
+        'the region has taken over already',
+        `To go back to the old server, which lacks the region’s commits: run cfha stop, ${goBack}`,
+      );
+}
+
+function refuseAfterGoingBack(context: RegionContext, facts: Facts): Message[] {
+  const again = hasMovedIn(context, facts)
+    ? `. Before another attempt, delete ${context.layout.data} on all nodes`
+    : '';
+  return refuse(
+    'the old server has been a primary since a cutover stopped it, so the nodes lack its commits',
+    `Give this attempt up: if the old server is no primary now, run \`${goBackCommand}\` in its data directory, and restart it. Then run cfha cutover with --abort${again}`,
+  );
+}
+
+/** The old server may have been started, and written to, since the run that stopped it. */
+function listContinuationFindings(context: RegionContext, facts: Facts): Message[] {
+  const old = findOldServer(context, facts);
+  const end = facts.followers?.get(context.layout.first.name)?.endPosition;
+  if (old?.isStandby === false) return refuseAfterGoingBack(context, facts);
+  // Clients may have written to the region, so the old server no longer decides.
+  if (isManagedByPacemaker(context, facts)) return [];
+  if (old !== undefined)
+    return !hasEndedStream(context, facts) || old.position === end ? [] : refuseAfterGoingBack(context, facts);
+  const remedy = `Run \`${openReadOnlyCommand}\` in its data directory, and start it: it comes up read-only. Then run this command again. If that host is lost, or the server has surely not run since, add --accept SOURCE_UNSEEN`;
+  return [{ code: 'SOURCE_UNSEEN', because: 'an interrupted cutover has stopped it, and it does not answer', remedy }];
 }
 
 function describeUnusable(context: RegionContext, because: string): Message {
@@ -73,14 +107,18 @@ function findOldServerProblem({ isStandby, isSuperuser, hasServiceRole }: OldSer
   return hasServiceRole ? undefined : 'it lacks the role postgres. Run there: CREATE ROLE postgres SUPERUSER LOGIN';
 }
 
-function listCutoverFindings(context: RegionContext, facts: Facts, old: OldServer): Message[] {
+function listCutoverFindings(context: RegionContext, facts: Facts, old: OldServer, own: readonly string[]): Message[] {
   const nodes = listNodeNames(context);
   const problems = nodes.flatMap((node) => findFollowerProblem(context, facts, node) ?? []);
   if (problems.length > 0) return refuse(problems.join('; '), 'Run cfha bootstrap, which lets each node follow');
   const lag = Math.max(...nodes.map((node) => findStream(context, facts, node)?.lagBytes ?? 0));
   if (lag > lagLimits.cutover)
     return refuse(`the nodes are up to ${formatSize(lag)} behind`, 'Wait until cfha status shows a smaller lag');
-  const own = nodes.map((node) => nameSlot(context.spec.region, node));
+  if (context.move === 'cutover' && old.patroni?.isPaused === false)
+    return refuse(
+      'Patroni manages the old server, and would take its shutdown for a failure',
+      'Run `patronictl pause --wait`',
+    );
   const others = old.standbys.filter((name) => !own.includes(name));
   return others.length === 0 ? [] : [{ code: 'SOURCE_HAS_STANDBYS', names: others.join(', ') }];
 }

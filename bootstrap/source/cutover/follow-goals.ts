@@ -1,6 +1,5 @@
 // The goals that the nodes follow the old server (`postgres.source.clone.follow`), and that they give this up.
 import { buildGoalCall } from '../../../lib/host/node-calls/call.ts';
-import { dropSlotsCall } from '../../../node/follower/old-server.ts';
 import { nameSlot, type Follower } from '../../../node/follower/record.ts';
 import { beginFollowerCall, forgetFollowerCall, startFollowerCall, stopFollowerCall } from '../follower/server.ts';
 import { canResume, describeStream } from '../../../node/follower/stream.ts';
@@ -11,6 +10,8 @@ import type { Command, Goal } from '../../plan/goal.ts';
 import { listCopyStages } from '../../plan/goals/data/first-instance.ts';
 import { listNodeNames } from '../../plan/goals/nodes.ts';
 import { findOldServer, findRecord, findStream, getLogin, listFollowingNodes, seenFrom } from './facts.ts';
+import { dropSlotsCall } from '../follower/stop.ts';
+import { listRehearsalRemovalCommands } from '../rehearsal/commands.ts';
 
 function describeFollower(context: RegionContext, node: string): Follower {
   const { spec, layout } = context;
@@ -99,6 +100,7 @@ export function buildMoveAbortedGoal(context: RegionContext): Goal {
     ],
     effects: () => ['none on the old server; the copies on the nodes are deleted'],
     commands: (facts) => [
+      ...listRehearsalRemovalCommands(context),
       ...listFollowingNodes(facts).map(stopFollowerCommand),
       {
         on: context.layout.first.name,

@@ -4,7 +4,12 @@ import type { Goal } from '../../plan/goal.ts';
 import { buildFencingConfiguredGoal } from '../../plan/goals/configuration.ts';
 import { buildRegionWritableGoal } from '../../plan/goals/region.ts';
 import { listGoalGroups } from '../../plan/plan.ts';
-import { buildCopiesTakenOverGoal, buildOldServerStoppedGoal, buildResourcesPushedGoal } from './cutover-goals.ts';
+import {
+  buildCopiesTakenOverGoal,
+  buildOldServerStoppedGoal,
+  buildResourcesPushedGoal,
+  buildRebuildWalReleasedGoal,
+} from './cutover-goals.ts';
 import { buildFollowingGoal, buildMoveAbortedGoal } from './follow-goals.ts';
 
 export function listMoveGoals(context: RegionContext): Goal[] {
@@ -22,7 +27,17 @@ export function listMoveGoals(context: RegionContext): Goal[] {
       const moved = [buildOldServerStoppedGoal(context), buildCopiesTakenOverGoal(context)];
       const needed = data.filter(({ id }) => !copyGoals.includes(id) && !needlessForClients.includes(id));
       const later = data.filter(({ id }) => needlessForClients.includes(id));
-      return [...prepared, ...moved, ...needed, buildResourcesPushedGoal(context), ...starting, ...later, ...service];
+      const tidy = buildRebuildWalReleasedGoal(context);
+      return [
+        ...prepared,
+        ...moved,
+        ...needed,
+        buildResourcesPushedGoal(context),
+        ...starting,
+        ...later,
+        ...service,
+        tidy,
+      ];
     }
     default:
       return [...hosts, ...data, ...cluster, ...starting, ...service];

@@ -13,9 +13,10 @@ import type { RunSteps } from '../../goal-run.ts';
 import type { Facts } from '../../look/facts.ts';
 import { isRegionBuilt } from '../../preflight/preflight.ts';
 import type { BootstrapRequest, BootstrapRunContext } from '../../request.ts';
-import { getLogin, hasMovedIn, isOldServerStopped, listFollowingNodes } from './facts.ts';
+import { getLogin, hasMovedIn, isOldServerStopped, listFollowingNodes, hasEndedStream } from './facts.ts';
 import { listMoveFindings } from './findings.ts';
 import { listMoveGoals } from './plan.ts';
+import { listContinuedFindings } from '../findings/old-server.ts';
 
 const hasFollowKey = ({ postgres }: RegionSpec): boolean => postgres.source?.clone?.follow === true;
 
@@ -43,15 +44,13 @@ export async function findMoveStage(given: BootstrapRunContext): Promise<Bootstr
 
 function selectStage(context: RegionContext, facts: Facts): MoveStage | undefined {
   if (isRegionBuilt(context, facts)) return undefined;
-  const follows =
-    facts.followers !== undefined && (!hasMovedIn(context, facts) || listFollowingNodes(facts).length > 0);
-  return follows ? 'follow' : 'copy';
+  return facts.followers === undefined ? 'copy' : 'follow';
 }
 
 function addFollowerFacts({ request, context, hosts, sideEffects }: BootstrapRunContext): SideEffects {
   let needsOldServer = true;
   // An administrator may have made the old server a primary again since an earlier run.
-  let isUnchecked = request.move === 'cutover';
+  let isUnchecked = request.move !== undefined;
   const read = async (on: string): Promise<[string, FollowerFacts] | Message> => {
     const login = needsOldServer && on === context.layout.first.name ? getLogin(context) : undefined;
     try {
@@ -72,7 +71,7 @@ function addFollowerFacts({ request, context, hosts, sideEffects }: BootstrapRun
     return { facts: { ...seen.facts, followers: new Map(answers.filter((answer) => Array.isArray(answer))) } };
   };
   const act: SideEffects['act'] = (command) => {
-    isUnchecked = false;
+    isUnchecked = request.move === 'abort';
     return sideEffects.act(command);
   };
   return { ...sideEffects, collectFacts, act };
@@ -103,12 +102,13 @@ async function collectMoveFindings(
 ): Promise<Message[]> {
   const { move } = context;
   if (move === 'prepare') return (await collectUsual()).filter((one) => !isAboutLiveSource(one));
-  if (move === 'copy') return collectUsual();
+  if (move === 'copy')
+    return [...(await collectUsual()), ...(hasMovedIn(context, facts) ? listContinuedFindings(context) : [])];
   const own = listMoveFindings(context, facts);
   if (move === 'abort' || own.some(isRefusal)) return own;
   if (isRegionBuilt(context, facts)) return collectUsual();
-  // Once the old server is stopped, the slow tests would be downtime.
-  if (isOldServerStopped(context, facts)) return own;
+  // Once the old server has been stopped, the slow tests would be downtime.
+  if (isOldServerStopped(context, facts) || hasEndedStream(context, facts)) return own;
   // A copy has taken its room already.
   const hasCopies = listFollowingNodes(facts).length > 0;
   return [...(await collectUsual()).filter((one) => !(hasCopies && isAboutSpace(one))), ...own];
@@ -148,9 +148,9 @@ function describeEnding({ request, context }: BootstrapRunContext): string | und
     case 'prepare':
       return `prepared; only the data are missing. Stop the application, and run: cfha bootstrap ${file}`;
     case 'follow':
-      return `the nodes follow ${getLogin(context).address}, which still serves the clients. To see the lag: cfha status ${file}. To move the clients: cfha cutover ${file}`;
+      return `the nodes follow ${getLogin(context).address}, which still serves the clients. To try the move: cfha cutover ${file} --rehearse. To move the clients: cfha cutover ${file}`;
     case 'abort':
-      return `the move is given up, and ${getLogin(context).address} has no slot of it. To begin again: cfha bootstrap ${file}`;
+      return `the move is given up, and ${getLogin(context).address} has no slot of it. To begin again: cfha bootstrap ${file}. To remove the cluster: cfha remove ${file} --confirm ${context.spec.region}`;
     default:
       return undefined;
   }

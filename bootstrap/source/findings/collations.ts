@@ -1,9 +1,6 @@
 // Findings about indexes that bootstrap takes over from `postgres.source` as files, without rebuilding them. An index
 // on text is only valid with the library version that has sorted it.
 // https://wiki.postgresql.org/wiki/Locale_data_changes
-import { formatCommandLine } from '../../../lib/host/processes/shell.ts';
-import type { RegionContext } from '../../context.ts';
-import { serviceUser } from '../../files/data-directory.ts';
 import type { SourceDatabase, SourceFacts } from '../look/source-facts.ts';
 import type { Message } from '../../../region/messages.ts';
 
@@ -19,14 +16,11 @@ type CollationVersions = {
  * Returns a note for each glibc or ICU collation whose indexes may need a rebuild. That is the case unless the library
  * version that sorted the indexes is known, and equals the version on the first node.
  */
-export function listCollationFindings(
-  context: RegionContext,
-  { databases, glibc }: Pick<SourceFacts, 'databases' | 'glibc'>,
-): Message[] {
+export function listCollationFindings({ databases, glibc }: Pick<SourceFacts, 'databases' | 'glibc'>): Message[] {
   return databases.flatMap((database) =>
     database.collations.flatMap((used): Message[] => {
       const versions = findCollationVersions(database, used, glibc);
-      if (versions === undefined || (versions.built !== undefined && versions.built === versions.present)) return [];
+      if (versions === undefined || hasSameLibrary(database, used, glibc)) return [];
       const { library, built = 'of an unknown version', present = 'an unknown version' } = versions;
       const more = used.total - used.indexes.length;
       return [
@@ -36,11 +30,16 @@ export function listCollationFindings(
           indexes: used.indexes.join(', ') + (more > 0 ? ` and ${String(more)} more` : ''),
           built: `${library} ${built}`,
           present,
-          command: formatReindexCommand(context, database.entry.datname, more > 0 ? [] : used.indexes),
         },
       ];
     }),
   );
+}
+
+/** Whether PostgreSQL itself sorts, or the recorded version of the library is known to be this node's. */
+export function hasSameLibrary(database: SourceDatabase, used: UsedCollation, glibc: string): boolean {
+  const versions = findCollationVersions(database, used, glibc);
+  return versions === undefined || (versions.built !== undefined && versions.built === versions.present);
 }
 
 /**
@@ -74,20 +73,4 @@ function toNamedCollation({ entry }: UsedCollation): Collation {
     locale: entry.collcollate ?? '',
     recorded: entry.collversion ?? undefined,
   };
-}
-
-/** Returns the command line that rebuilds these indexes, or the whole database if the list is empty. */
-function formatReindexCommand({ spec, layout }: RegionContext, database: string, indexes: readonly string[]): string {
-  return formatCommandLine([
-    'runuser',
-    '--pty',
-    '-u',
-    serviceUser,
-    '--',
-    'env',
-    `PGDATABASE=${database}`,
-    `${layout.bindir}/reindexdb`,
-    `--port=${String(spec.postgres.port)}`,
-    ...indexes.map((name) => `--index=${name}`),
-  ]);
 }

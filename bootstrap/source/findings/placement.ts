@@ -3,13 +3,11 @@
 import { getOwn } from '../../../lib/own-property.ts';
 import { findInnerTablespace } from '../../../lib/postgres/data/layout.ts';
 import { formatSize } from '../../../lib/units/size.ts';
-import { nameSlot } from '../../../node/follower/record.ts';
 import type { RegionContext } from '../../context.ts';
 import { findPlacedWay, type Place, type PlacedWay, type SourcePlacement } from '../look/placement-facts.ts';
 import type { Message } from '../../../region/messages.ts';
 import { findSourceLocation } from '../../../region/file/schema.ts';
 import { listDowntimeNotes } from './downtime.ts';
-import { listRefusedLoginNotes } from './logins.ts';
 import { formatNames, listRemarkNotes } from './move-notes.ts';
 
 /** `places`: for each node, the result of `measurePlaces`. */
@@ -18,13 +16,8 @@ export type PlacementInspection = {
   readonly places: Readonly<Record<string, readonly Place[]>>;
 };
 
-/** The kinds of an inventory's `may` lines that each way never carries. */
-const lostKinds: Readonly<Record<PlacedWay, readonly string[]>> = {
-  dump: ['invalid database', 'superuser password', 'slot', 'subscription', 'invalid index', 'row OIDs'],
-  clone: ['slot', 'unlogged table'],
-  tar: [],
-  in_place: [],
-};
+/** The kinds of an inventory's `may` lines that a dump never carries, and that no comparison reports. */
+const lostByDump = ['invalid database', 'subscription', 'invalid index', 'row OIDs'];
 
 export function listPlacementFindings(context: RegionContext, { source, places }: PlacementInspection): Message[] {
   const way = findPlacedWay(context);
@@ -32,10 +25,8 @@ export function listPlacementFindings(context: RegionContext, { source, places }
   const { first, data } = context.layout;
   // A dump can do without tablespaces, as dump.ts does if the first node has no place for one.
   const isFlat = way === 'dump' && getOwn(places, first.name)?.some(({ canHold }) => !canHold) === true;
-  const lost = [...lostKinds[way], ...(isFlat ? ['tablespace'] : [])];
-  const ownSlots = context.spec.nodes.map(({ name }) => nameSlot(context.spec.region, name));
-  const losable = source.losable.filter(({ kind, name }) => kind !== 'slot' || !ownSlots.includes(name));
-  const left = losable.flatMap(({ kind, name }) => (lost.includes(kind) ? { kind: `lost ${kind}`, name } : []));
+  const lost = [...(way === 'dump' ? lostByDump : []), ...(isFlat ? ['tablespace'] : [])];
+  const left = source.losable.flatMap(({ kind, name }) => (lost.includes(kind) ? { kind: `lost ${kind}`, name } : []));
   const what = findSourceLocation(context.spec.postgres.source ?? {}) ?? data;
   // An in_place source is on the first node already.
   const receivers = Object.entries(places).filter(([host]) => way !== 'in_place' || host !== first.name);
@@ -48,7 +39,6 @@ export function listPlacementFindings(context: RegionContext, { source, places }
     ),
     ...(way === 'dump' ? listLockFindings(source) : []),
     ...listDowntimeNotes(context.spec, source),
-    ...listRefusedLoginNotes(context.spec, source.logins),
     ...listRemarkNotes([...source.remarks, ...left]),
   ];
 }

@@ -7,7 +7,7 @@ import { isSameLocale } from '../../preflight/findings/hosts.ts';
 import type { SettingChecksByHost } from '../../preflight/findings/settings/settings.ts';
 import { listCollationFindings } from './collations.ts';
 import { listPlacementFindings, type PlacementInspection } from './placement.ts';
-import { listSourceSettingNotes } from './settings.ts';
+import { listOldServerFindings } from './old-server.ts';
 
 export type SourceInspection = {
   readonly source: SourceFacts;
@@ -24,7 +24,7 @@ export type SourceInspection = {
  */
 export const isSafeExtensionName = (name: string): boolean => /^\w[\w.-]*$/.test(name);
 
-/** Returns what the nodes lack for the source, and the notes about its settings and collations. */
+/** Returns what the nodes lack for the source, and the notes about its collations. */
 export function listSourceContentFindings(
   context: RegionContext,
   { source, offers, checks, placement }: SourceInspection,
@@ -37,23 +37,14 @@ export function listSourceContentFindings(
     ...Object.entries(checks).flatMap(([host, { missingLibraries }]) =>
       missingLibraries.map((library) => ({ code: 'SOURCE_LIBRARY_MISSING', host, library }) as const),
     ),
-    ...listSourceSettingNotes(context, selectUncopiedSettings(context, source), Object.values(checks)),
+    ...listOldServerFindings(context, source.canBeStopped === true),
     // Collation versions do not matter for a dump, because pg_restore builds all indexes again.
-    ...(dump === undefined ? listCollationFindings(context, source) : []),
+    ...(dump === undefined ? listCollationFindings(source) : []),
   ];
 }
 
-/** A dump carries the settings of preloaded libraries. A physical copy carries all, and names the exceptions itself. */
-function selectUncopiedSettings({ spec }: RegionContext, { settings }: SourceFacts): SourceFacts['settings'] {
-  const { dump, upgrade } = spec.postgres.source ?? {};
-  if (dump === undefined) return upgrade === undefined ? {} : settings;
-  return Object.fromEntries(
-    Object.entries(settings).filter(([name]) => name !== 'shared_preload_libraries' && !name.includes('.')),
-  );
-}
-
 /** Returns a note with the first error if the source, or one of its databases, returned no answer. */
-export function listUnreadableSourceNotes({ errors }: SourceFacts): Message[] {
+function listUnreadableSourceNotes({ errors }: SourceFacts): Message[] {
   return errors.slice(0, 1).map((because) => ({ code: 'SOURCE_UNREAD', because }));
 }
 

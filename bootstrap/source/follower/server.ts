@@ -1,12 +1,11 @@
-// Runs a follower as a systemd unit, from its first base backup until it has the old server's last record.
+// Runs a follower as a systemd unit, from its first base backup until the cutover.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import { monotonicMs } from '../../../lib/host/clock.ts';
 import { asPathOwner, asServiceUser } from '../../../lib/host/files/as-owner.ts';
 import { deleteFile, exists, replaceFile } from '../../../lib/host/files/disk.ts';
-import { execAs } from '../../../lib/host/identity.ts';
 import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
-import { OperationalError, type Argv, type Exec } from '../../../lib/host/processes/exec.ts';
+import { OperationalError, type Exec } from '../../../lib/host/processes/exec.ts';
 import { isUnitActive, isUnitActiveArgv, unitFilePath } from '../../../lib/host/processes/systemd.ts';
 import { formatUnit, startAtBoot } from '../../../lib/host/system-files/unit-text.ts';
 import { formatConninfo } from '../../../lib/postgres/client/conninfo.ts';
@@ -28,10 +27,14 @@ import {
   nameSlot,
   requireFollowerRecord,
   saveFollowerRecord,
+  endPositionFile,
   type Follower,
 } from '../../../node/follower/record.ts';
+import { runChecked } from '../../../lib/host/processes/checked.ts';
 
 const runtimeFolder = 'cfha-follower';
+
+export const formatFollowerConnection = (port: number): string => `host=/run/${runtimeFolder} port=${port}`;
 
 /** `limits`: those of the old server. The follower has the region's settings, but admits no client over TCP. */
 function formatFollowerUnit(follower: Follower, limits: OldServer['limits']): string {
@@ -52,6 +55,8 @@ function formatFollowerUnit(follower: Follower, limits: OldServer['limits']): st
     primary_conninfo: formatConninfo({ ...login, application_name: slot, connect_timeout: '10' }),
     primary_slot_name: slot,
     wal_retrieve_retry_interval: '1s',
+    // The old server's slots need the WAL of the last moments before the cutover.
+    wal_keep_size: '1GB',
   };
   const options = Object.entries(settings).flatMap(([name, value]) => ['-c', `${name}=${value}`]);
   return formatUnit({
@@ -75,11 +80,6 @@ function formatFollowerUnit(follower: Follower, limits: OldServer['limits']): st
   });
 }
 
-async function run(exec: Exec, argv: Argv): Promise<void> {
-  const { code, stderr, failure } = await exec({ argv });
-  if (code !== 0) throw new OperationalError(`${argv.join(' ')}: ${failure ?? stderr.trim()}`);
-}
-
 export async function isFollowerRunning(exec: Exec): Promise<boolean> {
   return isUnitActive(await exec({ argv: isUnitActiveArgv(followerUnit), timeoutMs: 30_000 }));
 }
@@ -92,7 +92,7 @@ const replaySchema = z.object({
   hasShutdown: z.boolean(),
 });
 
-type Replay = z.infer<typeof replaySchema>;
+export type Replay = z.infer<typeof replaySchema>;
 
 /** The record of a checkpoint has 120 bytes, and may span the header of a page. No write fits into the difference. */
 const maxCheckpointBytes = 160;
@@ -118,24 +118,24 @@ export async function readReplay(exec: Exec, follower: Follower, stopLsn?: strin
 const stallMs = 30_000;
 
 /**
- * Waits as long as the follower starts or replays. Throws if it has ended. Returns false if it has done neither for
+ * Waits as long as the follower starts or replays. Throws if it has ended. Returns undefined if it has done neither for
  * `stallMs`.
  */
-async function waitForReplay(
+export async function waitForReplay(
   exec: Exec,
   read: () => Promise<Replay | undefined>,
   isDone: (replay: Replay) => boolean,
-): Promise<boolean> {
+): Promise<Replay | undefined> {
   let [position, sinceMs]: [string | undefined, number] = [undefined, monotonicMs()];
   while (monotonicMs() - sinceMs < stallMs) {
     const replay = await read();
-    if (replay !== undefined && isDone(replay)) return true;
+    if (replay !== undefined && isDone(replay)) return replay;
     if (!(await isFollowerRunning(exec))) throw new OperationalError(await describeLog(exec, 'has ended'));
     if (replay === undefined || replay.replayed !== position) sinceMs = monotonicMs();
     position = replay?.replayed;
     await sleep(100);
   }
-  return false;
+  return undefined;
 }
 
 async function describeLog(exec: Exec, what: string): Promise<string> {
@@ -151,6 +151,7 @@ export const beginFollowerCall = defineNodeCall({
   run: async ({ follower, password }, { exec }) => {
     const { passfile, source, region, node } = follower;
     saveFollowerRecord({ ...follower, stage: 'copying' });
+    deleteFile(endPositionFile);
     const owner = await findOwner(exec, follower);
     asPathOwner(passfile, owner, () =>
       replaceFile(passfile, formatPassfileLine({ password }), { ...owner, mode: 0o600 }),
@@ -174,11 +175,11 @@ export const startFollowerCall = defineNodeCall({
     saveFollowerRecord({ ...record, stage: 'following' });
     const { limits } = await withOldServer(login, queryOldServer);
     replaceFile(unitFilePath(followerUnit), formatFollowerUnit(record, limits), { uid: 0, gid: 0, mode: 0o644 });
-    await run(exec, ['systemctl', 'daemon-reload']);
-    await run(exec, ['systemctl', 'enable', followerUnit]);
-    await run(exec, ['systemctl', 'restart', followerUnit]);
+    await runChecked(exec, ['systemctl', 'daemon-reload']);
+    await runChecked(exec, ['systemctl', 'enable', followerUnit]);
+    await runChecked(exec, ['systemctl', 'restart', followerUnit]);
     const read = (): Promise<Replay | undefined> => readReplay(exec, record);
-    if (!(await waitForReplay(exec, read, ({ isStreaming }) => isStreaming)))
+    if ((await waitForReplay(exec, read, ({ isStreaming }) => isStreaming)) === undefined)
       throw new OperationalError(await describeLog(exec, 'does not stream'));
   },
 });
@@ -194,41 +195,11 @@ export const flushFollowerCall = defineNodeCall({
   },
 });
 
-async function stopUnit(exec: Exec): Promise<void> {
+export async function stopUnit(exec: Exec): Promise<void> {
   if (!exists(unitFilePath(followerUnit))) return;
-  await run(exec, ['systemctl', 'disable', '--no-reload', followerUnit]);
-  await run(exec, ['systemctl', 'stop', followerUnit]);
+  await runChecked(exec, ['systemctl', 'disable', '--no-reload', followerUnit]);
+  await runChecked(exec, ['systemctl', 'stop', followerUnit]);
 }
-
-/**
- * Ends the first node's follower once it has replayed the old server's shutdown, and lets its copy start as a primary.
- * The old server writes nothing after that record, and can start only as a standby.
- */
-export const completeFollowerCall = defineNodeCall({
-  name: 'complete-follower',
-  request: z.void(),
-  answer: z.void(),
-  run: async (_, { exec }) => {
-    const record = requireFollowerRecord();
-    if (record.stage !== 'complete') {
-      if (record.stopLsn === undefined) throw new OperationalError('the old server has not been stopped');
-      const read = (): Promise<Replay | undefined> => readReplay(exec, record, record.stopLsn);
-      if (!(await waitForReplay(exec, read, ({ hasShutdown }) => hasShutdown)))
-        throw new OperationalError(
-          `the last record of ${record.source.address} has not arrived. If that server is still shutting down, wait. If it is down, start it: it comes up read-only, and sends the rest. Then run the command again. If it has crashed or has been a primary since, remove standby.signal from its data directory and start it first`,
-        );
-      saveFollowerRecord({ ...record, stage: 'complete' });
-    }
-    await stopUnit(exec);
-    const owner = await findOwner(exec, record);
-    // An interrupted cutover may have left the copy running with its private socket.
-    const [asOwner, pgCtl] = [execAs(owner, exec), `${record.bindir}/pg_ctl`];
-    if (asServiceUser(owner, () => exists(`${record.data}/postmaster.pid`)))
-      if ((await asOwner({ argv: [pgCtl, '-D', record.data, 'status'] })).code === 0)
-        await run(asOwner, [pgCtl, '-D', record.data, '-m', 'fast', '-t', '3600', 'stop']);
-    asServiceUser(owner, () => deleteFile(`${record.data}/standby.signal`));
-  },
-});
 
 /** Stops a follower, and keeps its copy a standby. */
 export const stopFollowerCall = defineNodeCall({
@@ -246,7 +217,7 @@ export const forgetFollowerCall = defineNodeCall({
   run: async (_, { exec }) => {
     const record = requireFollowerRecord();
     deleteFile(unitFilePath(followerUnit));
-    await run(exec, ['systemctl', 'daemon-reload']);
+    await runChecked(exec, ['systemctl', 'daemon-reload']);
     asPathOwner(record.passfile, await findOwner(exec, record), () => deleteFile(record.passfile));
     deleteFile(followerRecordFile);
   },

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { exists } from '../../../lib/host/files/disk.ts';
 import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
 import { loginSchema, oldServerStateSchema, readOldServer } from '../../../node/follower/old-server.ts';
-import { followerRecordSchema, readFollowerRecord } from '../../../node/follower/record.ts';
+import { followerRecordSchema, readFollowerRecord, readEndPosition } from '../../../node/follower/record.ts';
 import { isFollowerRunning, readReplay } from './server.ts';
 
 /** The copies of the CIB that a cutover edits before it stops the old server. */
@@ -19,6 +19,7 @@ const followerFactsSchema = z.object({
   /** False also while the replay waits for a restart with higher limits. */
   isReplaying: z.boolean(),
   hasCibCopy: z.boolean(),
+  endPosition: z.string().optional(),
   oldServer: oldServerStateSchema.optional(),
 });
 
@@ -35,6 +36,7 @@ export const followerFactsCall = defineNodeCall({
       record,
       isReplaying: isRunning && (await readReplay(exec, record))?.isPaused === false,
       hasCibCopy: exists(cutoverCibCopies.ready),
+      endPosition: readEndPosition(),
       oldServer: login && (await readOldServer(login)),
     };
   },

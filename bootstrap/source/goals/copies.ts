@@ -1,15 +1,12 @@
 // The commands that copy `postgres.source` into the first node's instance, by their place in first-instance.ts.
-import { buildGoalCall, parseCallAnswer, type NodeCall } from '../../../lib/host/node-calls/call.ts';
-import { adaptDataCall } from '../../../node/data/settings-files.ts';
+import { buildGoalCall, type NodeCall } from '../../../lib/host/node-calls/call.ts';
 import type { RegionContext } from '../../context.ts';
-import { buildSettingsEdit, serviceUser } from '../../files/data-directory.ts';
+import { serviceUser } from '../../files/data-directory.ts';
 import { cloneSourceCall } from '../physical/clone.ts';
 import { compareCopyCall, recoverCopyCall } from '../physical/recovery.ts';
-import { carrySettingsCall } from '../physical/settings-program.ts';
-import { buildCarryRequest } from '../physical/settings.ts';
 import { completeTarCall } from '../physical/tar-completion.ts';
 import { unpackTarCall } from '../physical/tar-unpacking.ts';
-import { compareDumpCall, copyDatabasesCall, copyGlobalsCall, copyPreloadCall } from '../copy/dump.ts';
+import { compareDumpCall, copyDatabasesCall, copyGlobalsCall } from '../copy/dump.ts';
 import type { ServerCopy } from '../copy/server-copy.ts';
 import type { PrivateServer } from '../copy/clients.ts';
 import type { Remark } from '../copy/remarks.ts';
@@ -21,21 +18,26 @@ import {
   placeTablespacesCall,
   type Destination,
 } from '../copy/tablespaces.ts';
-import { listRemarkNotes } from '../findings/move-notes.ts';
 import { findBackupSource, type BackupSource } from '../../restore/backup-source.ts';
 import type { Command } from '../../plan/goal.ts';
 import { buildRestoreCommands } from '../../plan/goals/data/restored-instance.ts';
 import { asServiceUserArgv } from '../../plan/goals/data/standby-data.ts';
+import { copyServerSettingsCall, copyStoredSettingsCall } from '../copy/settings.ts';
+import { retireDirectoryCall, retireServerCall } from '../shutdown/after-copy.ts';
+import type { UpgradeSource } from '../upgrade/old-database.ts';
+import { buildMoveCall } from './move-call.ts';
 
 /**
  * `discard` runs before the directory is prepared, and `fill` before the region's files are written. `recover` runs
- * before the instance starts, and `load` while it runs. `attach` and `finish` run before and after the rename.
+ * before the instance starts, and `load` and then `retire` while it runs. `attach` and `finish` run before and after the rename.
  */
-type CopyCommands = Readonly<Record<'discard' | 'fill' | 'recover' | 'load' | 'attach' | 'finish', readonly Command[]>>;
+type CopyCommands = Readonly<
+  Record<'discard' | 'fill' | 'recover' | 'load' | 'retire' | 'attach' | 'finish', readonly Command[]>
+>;
 
-const none: CopyCommands = { discard: [], fill: [], recover: [], load: [], attach: [], finish: [] };
+const none: CopyCommands = { discard: [], fill: [], recover: [], load: [], retire: [], attach: [], finish: [] };
 
-const describeServer = ({ spec, layout }: RegionContext): PrivateServer => ({
+export const describeServer = ({ spec, layout }: RegionContext): PrivateServer => ({
   bindir: layout.bindir,
   data: layout.building,
   port: spec.postgres.port,
@@ -46,26 +48,29 @@ const describeDestination = ({ spec, layout }: RegionContext): Destination => ({
   data: layout.data,
 });
 
-/** Returns the part of a command that makes a call of a move, and turns its remarks into notes. */
-export function buildMoveCall<Request>(
-  call: NodeCall<Request, readonly Remark[]>,
-  request: NoInfer<Request>,
-  user?: string,
-): Pick<Command, 'run' | 'input' | 'readNotes'> {
+function describeCopy(context: RegionContext, from: Server): ServerCopy {
   return {
-    ...buildGoalCall(call, request, user),
-    readNotes: (result) => listRemarkNotes(parseCallAnswer(call, result)),
-  };
-}
-
-/** Returns the function that builds the service user's commands for the running server `from`. */
-function createServerCommandBuilder(context: RegionContext, from: Server) {
-  const request: ServerCopy = {
     server: describeServer(context),
     source: formatConnectionString(from),
     password: context.passwords.source,
+    stops: from.stop === true && context.spec.postgres.source?.clone?.follow !== true,
     destination: describeDestination(context),
   };
+}
+
+function listRetireCommands(context: RegionContext, from: Server): readonly Command[] {
+  const copy = describeCopy(context, from);
+  if (!copy.stops) return [];
+  const { address, port, user, sslmode } = from;
+  const login = { address, port, user, ...(sslmode !== undefined && { sslmode }), password: copy.password };
+  const request = { ...copy, login, isDump: context.spec.postgres.source?.dump !== undefined };
+  const summary = `shut down ${address} for good, if the copy has its last commit`;
+  return [{ on: context.layout.first.name, summary, ...buildGoalCall(retireServerCall, request, serviceUser) }];
+}
+
+/** Returns the function that builds the service user's commands for the running server `from`. */
+export function createServerCommandBuilder(context: RegionContext, from: Server) {
+  const request = describeCopy(context, from);
   return (summary: string, call: NodeCall<ServerCopy, readonly Remark[]>): Command => ({
     on: context.layout.first.name,
     summary: `${summary} ${from.address}`,
@@ -91,7 +96,8 @@ function buildDumpCommands(context: RegionContext, from: Server): CopyCommands {
   const build = createServerCommandBuilder(context, from);
   return {
     ...buildTablespaceCommands(context),
-    fill: [build('copy the settings of the preloaded libraries of', copyPreloadCall)],
+    fill: [build('copy the settings of', copyServerSettingsCall)],
+    retire: listRetireCommands(context, from),
     load: [
       build('copy the roles and tablespaces of', copyGlobalsCall),
       build('copy the databases of', copyDatabasesCall),
@@ -100,27 +106,13 @@ function buildDumpCommands(context: RegionContext, from: Server): CopyCommands {
   };
 }
 
-/** Returns the command that makes the source's settings those of the region's instance in `data`. */
-export function buildCarrySettingsCommand(context: RegionContext, data: string): Command {
-  const call = buildMoveCall(carrySettingsCall, buildCarryRequest(context, data), serviceUser);
-  return { on: context.layout.first.name, summary: 'carry over the settings of the source', ...call };
-}
-
 /** `copy` fills the directory, and `check` reads the running instance. */
 function buildPhysicalCommands(context: RegionContext, copy: readonly Command[], check: Command): CopyCommands {
-  const { building, bindir, version, first } = context.layout;
+  const { building, bindir, first } = context.layout;
   const recover = buildGoalCall(recoverCopyCall, { bindir, data: building });
   return {
     ...buildTablespaceCommands(context),
-    fill: [
-      ...copy,
-      buildCarrySettingsCommand(context, building),
-      {
-        on: context.layout.first.name,
-        summary: 'adapt the settings of the copied instance',
-        ...buildSettingsEdit(adaptDataCall, { data: building, version }),
-      },
-    ],
+    fill: copy,
     recover: [{ on: first.name, summary: 'replay the WAL of a base backup', ...recover }],
     load: [check],
   };
@@ -129,14 +121,19 @@ function buildPhysicalCommands(context: RegionContext, copy: readonly Command[],
 function buildCloneCommands(context: RegionContext, from: Server): CopyCommands {
   const build = createServerCommandBuilder(context, from);
   const copy = build('copy the server at', cloneSourceCall);
-  return buildPhysicalCommands(context, [copy], build('compare the copy with', compareCopyCall));
+  const compare = build('compare the copy with', compareCopyCall);
+  return { ...buildPhysicalCommands(context, [copy], compare), retire: listRetireCommands(context, from) };
 }
 
 function buildTarCommands(context: RegionContext, tar: string): CopyCommands {
   const [server, destination, on] = [describeServer(context), describeDestination(context), context.layout.first.name];
   const files = { tar, data: server.data, user: serviceUser };
   const complete = buildMoveCall(completeTarCall, { ...files, bindir: server.bindir, destination });
-  const read = buildMoveCall(compareCopyCall, { server, source: '', password: '', destination }, serviceUser);
+  const read = buildMoveCall(
+    compareCopyCall,
+    { server, source: '', password: '', stops: false, destination },
+    serviceUser,
+  );
   return buildPhysicalCommands(
     context,
     [
@@ -148,7 +145,7 @@ function buildTarCommands(context: RegionContext, tar: string): CopyCommands {
 }
 
 function buildBackupCommands(context: RegionContext, source: BackupSource): CopyCommands {
-  const { building, version } = context.layout;
+  const { building } = context.layout;
   const tablespaces = buildTablespaceCommands(context);
   const { stop, restore, separate, collect } = buildRestoreCommands(context, source);
   const place = buildMoveCall(
@@ -159,18 +156,21 @@ function buildBackupCommands(context: RegionContext, source: BackupSource): Copy
   return {
     ...tablespaces,
     discard: [stop, ...tablespaces.discard],
-    fill: [
-      restore,
-      { on: context.layout.first.name, summary: 'place the tablespaces', ...place },
-      separate,
-      collect,
-      buildCarrySettingsCommand(context, building),
-      {
-        on: context.layout.first.name,
-        summary: 'adapt the settings of the restored instance',
-        ...buildSettingsEdit(adaptDataCall, { data: building, version }),
-      },
-    ],
+    fill: [restore, { on: context.layout.first.name, summary: 'place the tablespaces', ...place }, separate, collect],
+  };
+}
+
+/** The old data can start until the region has its own, because an interrupted run needs them again. */
+function buildUpgradeCommands(context: RegionContext, { data, programs }: UpgradeSource): CopyCommands {
+  const { building, first } = context.layout;
+  const source = { data, programs };
+  const tablespaces = buildTablespaceCommands(context);
+  const settings = buildGoalCall(copyStoredSettingsCall, { source, building }, serviceUser);
+  const retire = buildGoalCall(retireDirectoryCall, source, serviceUser);
+  return {
+    ...tablespaces,
+    fill: [{ on: first.name, summary: `copy the settings of ${data}`, ...settings }],
+    finish: [{ on: first.name, summary: `keep a server from starting on ${data}`, ...retire }, ...tablespaces.finish],
   };
 }
 
@@ -181,5 +181,5 @@ export function buildCopyCommands(context: RegionContext): CopyCommands {
   if (dump !== undefined) return buildDumpCommands(context, dump);
   if (clone !== undefined) return buildCloneCommands(context, clone);
   if (tar !== undefined) return buildTarCommands(context, tar);
-  return upgrade === undefined ? none : buildTablespaceCommands(context);
+  return upgrade === undefined ? none : buildUpgradeCommands(context, upgrade);
 }

@@ -6,9 +6,7 @@ import { serviceUser } from '../../files/data-directory.ts';
 import { checkUpgradeCall } from '../upgrade/check.ts';
 import { copyOldDataCall, unpackUpgradeCall, upgradeCopyCall } from '../upgrade/copy.ts';
 import type { UpgradeSource } from '../upgrade/old-database.ts';
-import { listCollationFindings } from '../findings/collations.ts';
 import { listRemarkNotes } from '../findings/move-notes.ts';
-import { listUnreadableSourceNotes } from '../findings/source.ts';
 import type { Command } from '../../plan/goal.ts';
 
 /** The value of `postgres.source.upgrade`. */
@@ -35,14 +33,7 @@ export function listUpgradeCommands(context: RegionContext, key: UpgradeKey): re
       on,
       summary: 'upgrade the copy, and compare the result with it',
       ...buildGoalCall(upgradeCopyCall, { ...upgrade, building }),
-      readNotes: (result) => {
-        const { remarks, seen: facts } = parseCallAnswer(upgradeCopyCall, result);
-        return [
-          ...listUnreadableSourceNotes(facts),
-          ...listCollationFindings(context, facts),
-          ...listRemarkNotes(remarks),
-        ];
-      },
+      readNotes: (result) => listRemarkNotes(parseCallAnswer(upgradeCopyCall, result)),
     },
     { on, summary: 'remove the copy’s old version', ...buildGoalCall(unpackUpgradeCall, { building }, serviceUser) },
   ];

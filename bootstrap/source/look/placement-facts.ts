@@ -7,13 +7,6 @@ import { encodedStateFilesSchema } from '../copy/state-files.ts';
 
 const text = z.string().transform((value) => value.replaceAll(/\p{Cc}/gu, '?').slice(0, 1000));
 
-/**
- * A role that is connected to a database of the source, or owns it. `address`: that of its session, unless it is
- * unknown or the source's own.
- */
-const loginSchema = z.object({ role: text, database: text, address: z.string().optional() });
-export type SourceLogin = z.infer<typeof loginSchema>;
-
 export const sourcePlacementSchema = z.object({
   /** The size of the data directory; 0 if it is unknown. */
   bytes: z.number(),
@@ -23,7 +16,6 @@ export const sourcePlacementSchema = z.object({
   obstacles: z.array(text).readonly(),
   /** For each database: the number of its tables, and the size of the server's lock table. */
   locks: z.array(z.object({ tables: z.number(), capacity: z.number(), database: text })).readonly(),
-  logins: z.array(loginSchema).readonly(),
   remarks: remarksSchema,
   /** The `may` lines of an inventory: what some ways of a move leave behind. */
   losable: remarksSchema,

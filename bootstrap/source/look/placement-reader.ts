@@ -5,7 +5,6 @@ import { readOrUndefined } from '../../../lib/host/files/bounded-read.ts';
 import { exists, isDirectory } from '../../../lib/host/files/disk.ts';
 import { isLink, listMatching, readLinkTarget } from '../../../lib/host/files/tree.ts';
 import { continueAs } from '../../../lib/host/identity.ts';
-import { isAddress, isLoopback } from '../../../lib/host/network/address.ts';
 import { callWith, defineNodeCall } from '../../../lib/host/node-calls/call.ts';
 import { OperationalError, type Exec } from '../../../lib/host/processes/exec.ts';
 import { listVersionDirectories } from '../../../node/data/places.ts';
@@ -17,7 +16,6 @@ import { inspectTarCall } from '../physical/tar-inspection.ts';
 import { tryProgram } from '../copy/programs.ts';
 import { sourceTestSchema, type SourceTest } from '../copy/source-problem.ts';
 import { chooseLocation, destinationSchema, type Destination } from '../copy/tablespaces.ts';
-import { loginRowsSql } from './logins-sql.ts';
 import { sourcePlacementSchema, type SourcePlacement } from './placement-facts.ts';
 import { measureFiles } from './places.ts';
 
@@ -28,9 +26,6 @@ const sizesSql = `SELECT CASE WHEN oid < 16384 THEN 'bytes ' ELSE 'tablespace ' 
     THEN coalesce(pg_tablespace_size(oid), 0) ELSE 0 END
   || ' ' || translate(encode(textsend(pg_tablespace_location(oid)), 'base64'), chr(10), '') FROM pg_tablespace WHERE spcname <> 'pg_global';
 SELECT 'remark lost hidden settings' || chr(9) || current_user WHERE NOT EXISTS (SELECT 1 FROM pg_settings WHERE name = 'shared_preload_libraries');`;
-
-const loginsSql = `SELECT DISTINCT 'login ' || translate(encode(textsend(usename::text), 'base64') || ' ' || encode(textsend(datname::text), 'base64'), chr(10), '')
-  || ' ' || coalesce(host(client_addr), '') FROM (${loginRowsSql}) logins;`;
 
 const dumpObstaclesSql = `SELECT 'obstacle it is a standby, so its closed database ' || datname || ' cannot be opened and read. Use the primary'
   FROM pg_database WHERE NOT datallowconn AND datconnlimit <> -2 AND datname <> 'template0' AND pg_is_in_recovery();
@@ -53,7 +48,6 @@ const nothing: Found = {
   tablespaces: [],
   obstacles: [],
   locks: [],
-  logins: [],
   remarks: [],
   losable: [],
   stateFiles: [],
@@ -78,11 +72,6 @@ function parseRows(output: string): Found {
       tables: toCount(tables),
       capacity: toCount(capacity),
       database,
-    })),
-    logins: list(/^login (\S*) (\S*) (\S*)$/gm).map(([role = '', database = '', address = '']) => ({
-      role: decodeName(role),
-      database: decodeName(database),
-      address: isAddress(address) && !isLoopback(address) ? address : undefined,
     })),
     remarks: listRemarks(/^remark ([^\t\n]+)\t([^\n]*)/gm),
     losable: listRemarks(/^may\t([^\t\n]*)\t([^\t\n]*)\t/gm),
@@ -116,7 +105,7 @@ async function askServer({ way, bindir, place: connection, password }: SourceTes
   if (databases === undefined)
     return { ...nothing, obstacles: way === 'clone' ? [(await findTablespaceObstacle(client)) ?? []].flat() : [] };
   const questions = [
-    { name: 'postgres', sql: [sizesSql, loginsSql, serverRemarksSql].join('\n') },
+    { name: 'postgres', sql: [sizesSql, serverRemarksSql].join('\n') },
     ...databases.map((name) => ({ name, sql: databaseRemarksSql + locksSql })),
     ...(way === 'dump' ? [{ name: 'postgres', sql: dumpObstaclesSql }] : []),
   ];

@@ -50,6 +50,10 @@ export const sourceFactsSchema = z.object({
   settings: recordOf(z.string()),
   /** The version of glibc on the node that has asked; empty if that version is unknown. */
   glibc: text,
+  /** For a source on the node itself, while its server runs. */
+  localConnection: z.string().optional(),
+  /** Whether the user can shut a running source down, and no standby would outlive it. */
+  canBeStopped: z.boolean().optional(),
 });
 export type SourceFacts = z.infer<typeof sourceFactsSchema>;
 

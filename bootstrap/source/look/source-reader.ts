@@ -12,7 +12,7 @@ import { parsePidFile } from '../../../lib/postgres/server/pidfile.ts';
 import { UnreadableSettings } from '../../../lib/postgres/settings/config-files.ts';
 import type { RegionContext } from '../../context.ts';
 import { serviceUser } from '../../files/data-directory.ts';
-import { decodeName, privateServerSchema, toPrivateClient, type Client } from '../copy/clients.ts';
+import { decodeName, type Client } from '../copy/clients.ts';
 import { dumpFileExtensionsCall } from '../copy/dump-file.ts';
 import { tryProgram } from '../copy/programs.ts';
 import { buildSourceTest, sourceTestSchema, type SourceTest } from '../copy/source-problem.ts';
@@ -41,7 +41,8 @@ const formatDescribeDatabaseSql = (
     SELECT row_to_json(c) AS entry, ${actual} AS actual, array_length(names, 1) AS total, names[1:10] AS indexes
     FROM pg_collation c JOIN (
       SELECT used, array_agg(name ORDER BY name COLLATE "C") AS names FROM (
-        SELECT DISTINCT unnest(indcollation) AS used, indexrelid::regclass::text AS name FROM pg_index JOIN pg_class x ON x.oid = indexrelid
+        SELECT DISTINCT unnest(indcollation::oid[] || ARRAY(SELECT (regexp_matches(concat(indexprs, indpred), 'inputcollid ([0-9]+)', 'g'))[1]::oid)) AS used,
+           indexrelid::regclass::text AS name FROM pg_index JOIN pg_class x ON x.oid = indexrelid
         WHERE indexrelid >= 16384 AND relkind = 'i' AND relpersistence <> 't') i GROUP BY used) g ON used = c.oid) u) AS collations
 FROM pg_database d WHERE datname = current_database()) r`;
 
@@ -96,31 +97,30 @@ export async function describeDatabases(client: Client, description: Description
   return parseDatabases(await askDatabases(client, description), stdout.trim().split(' ')[1]);
 }
 
-/** The service user's call that describes the databases of the region's new instance. */
-export const describeInstanceCall = defineNodeCall({
-  name: 'describe-instance',
-  request: z.object({ server: privateServerSchema, version: z.number() }),
-  answer: sourceFactsSchema,
-  run: ({ server, version }) => describeDatabases(toPrivateClient(server), { regionVersion: version }),
-});
-
 const ofSource = { seconds: 600 };
+
+const stoppableSql = `SELECT current_setting('is_superuser') = 'on' AND current_setting('server_version_num')::integer >= 90400
+  AND NOT pg_is_in_recovery() AND NOT EXISTS (SELECT 1 FROM pg_stat_replication r JOIN pg_stat_activity a USING (pid)
+    WHERE datid IS NULL AND row_to_json(r)::text ~ '"replay_l(sn|ocation)":"')`;
 
 async function readServer({ bindir, place: connection, password }: SourceTest): Promise<SourceFacts> {
   const client = { bindir, connection, password };
   const facts = await describeDatabases(client, ofSource);
   if (facts.databases.length === 0) return facts;
-  return { ...facts, settings: parseSettings((await askPsql(client, ['-c', settingsSql])).text) };
+  const settings = parseSettings((await askPsql(client, ['-c', settingsSql])).text);
+  return {
+    ...facts,
+    settings,
+    canBeStopped: (await askPsql(client, ['-c', stoppableSql], { sessionOptions })).text === 't\n',
+  };
 }
 
 /** Asks the server that runs on a data directory, at the port and the socket that postmaster.pid names. */
 async function askLocalServer(data: string, bindir: string): Promise<SourceFacts> {
   const { socketDirectory: host, port = 5432 } = parsePidFile(readText(`${data}/postmaster.pid`) ?? '') ?? {};
   if (host === undefined) return parseDatabases(['its server does not run, or has no socket']);
-  return describeDatabases(
-    { bindir, connection: formatConninfo({ host, port: String(port), connect_timeout: '10' }) },
-    ofSource,
-  );
+  const connection = formatConninfo({ host, port: String(port), connect_timeout: '10' });
+  return { ...(await describeDatabases({ bindir, connection }, ofSource)), localConnection: connection };
 }
 
 /** Debian has the configuration below /etc. */

@@ -1,9 +1,8 @@
-// Asks an existing database server for its version and its applications. Changes nothing.
+// Asks an existing database server for its version, its databases and its access rules. Changes nothing.
 import * as z from 'zod';
-import { loginRowsSql } from './logins-sql.ts';
 import { getOwnIdentity } from '../../../lib/host/identity.ts';
-import { isAddress, isLoopback } from '../../../lib/host/network/address.ts';
 import { translateSslMode, query } from '../../../lib/postgres/client/session.ts';
+import type { Row } from '../../../lib/postgres/client/session.ts';
 
 export type SourceServer = Readonly<{ address: string; port: number; user: string; sslmode?: string }>;
 
@@ -13,22 +12,30 @@ const statements = [
   `SELECT current_setting('server_version_num')::integer / 10000 AS major, rolsuper AS "isSuperuser" FROM pg_roles WHERE rolname = session_user`,
   `SELECT datname AS name, rolname AS owner, rolcanlogin AS "mayLogIn" FROM pg_database JOIN pg_roles r ON r.oid = datdba
     WHERE datallowconn AND NOT datistemplate AND datname <> 'postgres' ORDER BY datname`,
-  `SELECT usename AS role, datname AS database, host(client_addr) AS address FROM (${loginRowsSql}) logins ORDER BY 2, 1, 3`,
 ];
 
-const remoteAddress = z
-  .string()
-  .nullable()
-  .transform((text) => (text !== null && isAddress(text) && !isLoopback(text) ? text : undefined));
+/** Only for a superuser. The view of the rules exists since version 10. */
+const md5RolesSql = "SELECT rolname AS name FROM pg_authid WHERE rolcanlogin AND rolpassword ~ '^md5' ORDER BY 1";
+const rulesSql = `SELECT concat_ws(' ', type, array_to_string(database, ','), array_to_string(user_name, ','), address || coalesce('/' || netmask, ''), auth_method) AS name
+  FROM pg_hba_file_rules WHERE type IS NOT NULL`;
+
+function selectStatement(answers: readonly (readonly Row[])[]): string | undefined {
+  const { major, isSuperuser } = answers[1]?.[0] ?? {};
+  const further = isSuperuser === true ? [md5RolesSql, ...(Number(major) >= 10 ? [rulesSql] : [])] : [];
+  return [...statements, ...further][answers.length];
+}
+
+const names = z.array(z.object({ name: z.string() }).transform(({ name }) => name)).optional();
 
 const answersSchema = z
   .tuple([
     z.unknown(),
     z.tuple([z.object({ major: z.number(), isSuperuser: z.boolean() })]),
     z.array(z.object({ name: z.string(), owner: z.string(), mayLogIn: z.boolean() })),
-    z.array(z.object({ role: z.string(), database: z.string(), address: remoteAddress })),
+    names,
+    names,
   ])
-  .transform(([, [server], databases, logins]) => ({ ...server, databases, logins }));
+  .transform(([, [server], databases, md5Roles = [], rules = []]) => ({ ...server, databases, md5Roles, rules }));
 
 export type SourceSurvey = Readonly<z.infer<typeof answersSchema>>;
 
@@ -46,7 +53,7 @@ export async function surveySource(
     timeoutMs: 30_000,
   };
   const target = { host, port, user, password, database: 'postgres', ...forOldServers, ...session };
-  const results = await query(target, ({ length }) => statements[length]);
+  const results = await query(target, selectStatement);
   const last = results.at(-1);
   if (last !== undefined && 'failure' in last) return { problem: last.failure.message };
   const rows = results.map((result) => ('rows' in result ? result.rows : []));

@@ -16,6 +16,7 @@ import { withRoom } from '../copy/room.ts';
 import { serverCopySchema, toClients } from '../copy/server-copy.ts';
 import { listSourceTablespaces, stageLocation } from '../copy/tablespaces.ts';
 import { automaticNames, sourceSettingsName } from './settings-completion.ts';
+import { requireIdleSource } from '../shutdown/after-copy.ts';
 
 /**
  * For a role that may only replicate, and so cannot list the tablespaces. Starts a base backup to standard output, which
@@ -40,10 +41,11 @@ SELECT name, setting FROM (
 ) s ORDER BY seqno`;
 
 /** A replication connection gets no settings of roles or databases, so SHOW ALL prints those of the server. */
-async function readServerSettings(source: Client, isSuperuser: boolean): Promise<string> {
+export async function saveServerSettings(source: Client, data: string, isSuperuser: boolean): Promise<void> {
   const replication = { ...source, connection: `${source.connection} replication=1`, env: { PGOPTIONS: '' } };
   const all = await tryClient(replication, '', ['psql', '-XAtq', '-F', '\x1f', '-R', '\x1e', '-c', 'SHOW ALL']);
-  return `${expectSuccess(all)}\x1e${isSuperuser ? await runSql(source, 'postgres', superuserSettingsSql) : ''}`;
+  const ofFiles = isSuperuser ? await runSql(source, 'postgres', superuserSettingsSql) : '';
+  writePrivateFile(`${data}/${sourceSettingsName}`, [`${expectSuccess(all)}\x1e${ofFiles}`]);
 }
 
 /** The service user's call that fills the empty data directory, and verifies each file. */
@@ -57,6 +59,7 @@ export const cloneSourceCall = defineNodeCall({
     const login = await trySql(source, 'postgres', 'SHOW is_superuser');
     const obstacle = login.code === 0 ? undefined : await findTablespaceObstacle(source);
     if (obstacle !== undefined) throw new OperationalError(obstacle);
+    const saveMark = request.stops ? await requireIdleSource(source) : undefined;
     const remarks: Remark[] = [];
     const mappings = (login.code === 0 ? await listSourceTablespaces(source) : []).map((one) =>
       formatTablespaceMapping(one.location, stageLocation(request.destination, one, remarks)),
@@ -66,7 +69,8 @@ export const cloneSourceCall = defineNodeCall({
     expectSuccess(failOnSkippedLink(copied, (path) => existsSync(`${data}/${path}`)));
     await runProgram([`${bindir}/pg_verifybackup`, '--quiet', '--exit-on-error', '--no-parse-wal', data]);
     removeFile(`${data}/backup_manifest`);
-    writePrivateFile(`${data}/${sourceSettingsName}`, [await readServerSettings(source, login.stdout.trim() === 'on')]);
+    await saveServerSettings(source, data, login.stdout.trim() === 'on');
+    saveMark?.(data);
     return remarks;
   },
 });

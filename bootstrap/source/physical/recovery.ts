@@ -21,7 +21,7 @@ import { remarksSchema, type Remark } from '../copy/remarks.ts';
 import { serverCopySchema, toClients } from '../copy/server-copy.ts';
 
 /** PostgreSQL fails for a name that its version lacks. It reports any other fault again when it starts. */
-async function readLibraryDirectories(user: User, bindir: string, data: string): Promise<readonly string[]> {
+export async function readLibraryDirectories(user: User, bindir: string, data: string): Promise<readonly string[]> {
   const read = async (name: string) => {
     const { stdout } = await tryProgram(asUserArgv(user, [`${bindir}/postgres`, '-D', data, '-C', name]));
     return [name, stdout.trimEnd()] as const;
@@ -80,7 +80,7 @@ const isComparable = ({ rank, kind }: Inventory[number]): boolean =>
 /**
  * The service user's call that reads each database of the running copy, and compares it with the server at the
  * connection string `source`. That string is empty if there is no such server. The files are verified, so a difference
- * is a later change of the source, which may stay in use.
+ * is a later change of the source, which stays in use, or which shutdown/after-copy.ts refuses to stop.
  */
 export const compareCopyCall = defineNodeCall({
   name: 'compare-copy',

@@ -55,7 +55,8 @@ function findDebianConfig({ data, version }: Origin): string | undefined {
 }
 
 function findSource(origin: Origin): string | undefined {
-  if (origin.isCopy) return findEntry(locateMain(origin)) && locateMain(origin);
+  // An empty file stands for one outside the source's data directory.
+  if (origin.isCopy) return (findEntry(locateMain(origin))?.size ?? 0) === 0 ? undefined : locateMain(origin);
   const named = findConfig(origin.data);
   return exists(named) && leadsToFile(named) ? named : findDebianConfig(origin);
 }

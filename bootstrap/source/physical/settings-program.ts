@@ -1,9 +1,9 @@
 // Makes the configuration of a physical copy complete within its data directory, from which the standbys are cloned.
 import { accessSync, constants } from 'node:fs';
-import { dirname, isAbsolute, resolve } from 'node:path';
+import { isAbsolute, resolve } from 'node:path';
 import { readOrUndefined } from '../../../lib/host/files/bounded-read.ts';
 import { exists } from '../../../lib/host/files/disk.ts';
-import { findEntry, isLink, leadsToFile, removeFile, resolvePath } from '../../../lib/host/files/tree.ts';
+import { findEntry, isLink, removeFile, resolvePath } from '../../../lib/host/files/tree.ts';
 import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { writePrivateFile } from '../copy/programs.ts';
@@ -27,6 +27,7 @@ import {
   type Configuration,
 } from './settings-files.ts';
 import { carryRequestSchema, keptLimits } from './settings.ts';
+import { fileSettings } from '../access/old-access.ts';
 
 const isReadable = (path: string): boolean => readOrUndefined(() => (accessSync(path, constants.R_OK), true)) === true;
 
@@ -40,6 +41,10 @@ function listMisplaced(configuration: Configuration): readonly string[] {
   const { isCopy, source, effective } = configuration;
   return [
     ...(hasCertificate(configuration) ? [] : ['ssl']),
+    // access/carry.ts names the copies of the files that a login needs.
+    ...fileSettings.filter(
+      (name) => effective.has(name) && !isReadable(resolve(configuration.data, effective.get(name) ?? '')),
+    ),
     ...(isCopy && isAbsolute(effective.get('log_directory') ?? '') ? ['log_directory'] : []),
     ...(source !== undefined && isInside(configuration, source) ? [] : ['cluster_name']),
   ];
@@ -77,7 +82,10 @@ function listLostSettings(
   { dropped, limits, raised }: Verdict,
 ): readonly Remark[] {
   const altered = (configuration.files.get(locateAuto(configuration)) ?? []).map((line) => parseLine(line).name);
-  const prevailing = [...raised, ...altered.filter((name) => !limits.includes(name))];
+  const prevailing = [
+    ...raised,
+    ...altered.filter((name) => !limits.includes(name) && !request.overridden.includes(name)),
+  ];
   const isLost = ([name, value]: readonly [string, string]): boolean => {
     const own = getOwn(request.defaults, name);
     if (own !== undefined && !prevailing.includes(name)) return own !== value;
@@ -87,18 +95,6 @@ function listLostSettings(
     .filter(([name]) => !request.chosen.includes(name) && !request.paths.includes(name))
     .filter(isLost)
     .map(([name]) => ({ kind: 'lost server setting', name }));
-}
-
-function copyAccessFiles(configuration: Configuration): void {
-  const { data, source = locateMain(configuration), effective } = configuration;
-  for (const [setting, name, copy] of [
-    ['ident_file', 'pg_ident.conf', 'pg_ident.conf'],
-    ['hba_file', 'pg_hba.conf', 'pg_hba.conf.before-cfha'],
-  ] as const) {
-    const path = resolve(data, effective.get(setting) ?? `${dirname(source)}/${name}`);
-    if (exists(path) && leadsToFile(path) && !isInside(configuration, path))
-      writePrivateFile(`${data}/${copy}`, readLines(path));
-  }
 }
 
 /** Keeps the first former content beside the file. A link becomes a file. */
@@ -117,7 +113,7 @@ function writeFiles({ configuration, request }: Carrying, { dropped, limits, rai
   const [main, auto] = [locateMain(configuration), locateAuto(configuration)];
   const files = [...configuration.files].toSorted(([one], [other]) => Number(one === main) - Number(other === main));
   for (const [path, lines] of files) {
-    const unwanted = path === auto ? [...dropped, ...limits, ...request.chosen] : dropped;
+    const unwanted = path === auto ? [...dropped, ...limits, ...request.overridden, ...request.chosen] : dropped;
     const kept = (path === auto ? raised : []).map((name) => formatLine(name, configuration.effective.get(name) ?? ''));
     const edited = lines
       .filter((line) => !kept.includes(line))
@@ -137,7 +133,6 @@ export const carrySettingsCall = defineNodeCall({
     const carrying: Carrying = { configuration, request, remarks: [] };
     await completeSettings(carrying);
     const verdict = await judge(carrying);
-    if (!isCopy) copyAccessFiles(configuration);
     writeFiles(carrying, verdict);
     removeFile(`${configuration.data}/${sourceSettingsName}`);
     const isReadOnly = /^(on|t|y|1)/.test(configuration.effective.get('default_transaction_read_only') ?? '');

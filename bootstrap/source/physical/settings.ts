@@ -1,5 +1,4 @@
-// Carries the settings of a `clone`, a `tar` or an `in_place` source into the region, and names those that the region
-// does not get.
+// Carries the settings of a source into the region, and names those that the region does not get.
 import { z } from 'zod';
 import { parseConfigText } from '../../../lib/postgres/settings/config-text.ts';
 import { recordOf } from '../../../lib/record-schema.ts';
@@ -42,6 +41,8 @@ export const carryRequestSchema = z.object({
   paths: namesSchema,
   /** The settings that the source loses. */
   reserved: namesSchema,
+  /** The settings that ALTER SYSTEM of the source does not decide. */
+  overridden: namesSchema,
   /** The settings of the region file. */
   chosen: namesSchema,
   /** The settings of cfha.conf without those of the region file. */
@@ -50,7 +51,7 @@ export const carryRequestSchema = z.object({
 
 export type CarryRequest = z.infer<typeof carryRequestSchema>;
 
-type CarryRules = Pick<CarryRequest, 'isCopy' | 'reserved' | 'chosen' | 'defaults'>;
+type CarryRules = Pick<CarryRequest, 'isCopy' | 'reserved' | 'overridden' | 'chosen' | 'defaults'>;
 
 /** Returns the rules that the program applies, and from which the plan predicts its result. */
 export function deriveCarryRules({ spec, layout }: Region): CarryRules {
@@ -65,6 +66,8 @@ export function deriveCarryRules({ spec, layout }: Region): CarryRules {
   return {
     isCopy,
     reserved: [...reserved, ...paths, ...socketLimits, ...['ssl', 'ssl_cert_file', 'ssl_key_file'].filter(isOwn)],
+    // A restored region keeps what its administrator has set by hand.
+    overridden: source.backup === undefined ? own.map(({ name }) => name) : [],
     // A server that the nodes follow has this limit for the move, and for its own disk.
     chosen: [...Object.keys(settings), ...(source.clone?.follow === true ? ['max_slot_wal_keep_size'] : [])],
     defaults: Object.fromEntries(own.map(({ name, value }) => [name, value])),

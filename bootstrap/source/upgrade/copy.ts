@@ -20,7 +20,6 @@ import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { listTablespaceLinks, listVersionDirectories, readVersion } from '../../../node/data/places.ts';
 import { listWal } from '../../../node/data/wal-volume.ts';
-import { sourceFactsSchema } from '../look/source-facts.ts';
 import { describeDatabases } from '../look/source-reader.ts';
 import { runProgram, tryProgram } from '../copy/programs.ts';
 import { remarksSchema, type Remark } from '../copy/remarks.ts';
@@ -30,6 +29,9 @@ import { upgradeOldData } from './upgrade.ts';
 import { upgradeSchema } from './new-server.ts';
 import { findOldDatabase, readControlValue, upgradeSourceSchema, type OldDatabase } from './old-database.ts';
 import { innerName, withWorkspace } from './workspace.ts';
+import { continueAs } from '../../../lib/host/identity.ts';
+import { serviceUser } from '../../files/data-directory.ts';
+import { saveSettled, settleByVersion } from '../indexes/order.ts';
 
 /** Returns the directory within the unfinished instance that holds the copy of the source. */
 const locateCopy = (building: string): string => `${building}/cfha-source`;
@@ -90,22 +92,25 @@ export const copyOldDataCall = defineNodeCall({
 });
 
 /**
- * Root's call. `seen`: the description of the old server's databases. pg_upgrade replaces most recorded collation
+ * Root's call. It judges the collations by the old server's databases, because pg_upgrade replaces most recorded collation
  * versions by those of this node's libraries, which would hide the indexes that need a rebuild.
  */
 export const upgradeCopyCall = defineNodeCall({
   name: 'upgrade-copy',
   request: upgradeSchema.extend({ building: z.string() }),
-  answer: z.object({ remarks: remarksSchema, seen: sourceFactsSchema }),
-  run: ({ source, bindir, settings, building }, { exec }) => {
+  answer: remarksSchema,
+  run: async ({ source, bindir, settings, building }, { exec }) => {
     const copy = { data: locateCopy(building), programs: source.programs, config: source.data };
-    return withWorkspace(exec, { source: copy, bindir, access: 'write' }, (space) =>
+    const { remarks, seen } = await withWorkspace(exec, { source: copy, bindir, access: 'write' }, (space) =>
       upgradeOldData(space, {
         settings,
         depth: 'count',
         inspect: (client) => describeDatabases(client),
       }),
     );
+    await continueAs(serviceUser, exec);
+    saveSettled(building, settleByVersion(seen));
+    return remarks;
   },
 });
 

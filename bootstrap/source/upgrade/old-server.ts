@@ -1,10 +1,9 @@
 // Runs the old server of an upgrade, and reads what the new one must take from it.
 import { listMatching } from '../../../lib/host/files/tree.ts';
-import type { ServerSettings } from '../../../lib/postgres/second-server/settings.ts';
+import { inheritedNames, type ServerSettings } from '../../../lib/postgres/second-server/settings.ts';
 import { listVersionDirectories } from '../../../node/data/places.ts';
 import { runSql, splitLines, trySql, type Client } from '../copy/clients.ts';
 import { writePrivateFile } from '../copy/programs.ts';
-import { upgradedNames } from './inherited-names.ts';
 import { findConfigured, isLeftOver, listLocatingOptions, readConfigured } from './old-database.ts';
 import {
   createClient,
@@ -17,6 +16,9 @@ import {
   type Server,
 } from './servers.ts';
 import type { Workspace } from './workspace.ts';
+
+/** The settings that the new server takes from the old one, besides those with a dot in their names. */
+const upgradedNames = [...inheritedNames, 'default_text_search_config'];
 
 /** `common`: the settings that both servers get. `origins`: how many replication origins the old server admits. */
 export type OldServer = Server & Readonly<{ common: ServerSettings; origins: number }>;

@@ -37,7 +37,7 @@ const decodingPathPattern =
   /^pg_logical\/(?:snapshots\/([0-9A-F]{1,8})-([0-9A-F]{1,8})\.snap|mappings\/map-[\w-]{1,80})$/;
 
 /** Returns true for each mapping, and for the snapshots that the slot may start with. */
-function isDecodingFileOf({ isLogical, restartLsn, confirmedLsn }: SlotState, path: string): boolean {
+export function isDecodingFileOf({ isLogical, restartLsn, confirmedLsn }: SlotState, path: string): boolean {
   const parts = decodingPathPattern.exec(path);
   if (parts === null || !isLogical || restartLsn === undefined) return false;
   const at = parseLsn(parts.slice(1).join('/'));

@@ -22,13 +22,15 @@ export function matchesVerifier(stored: string, password: string): boolean {
   return stored === computeVerifier(password, Buffer.from(match[2], 'base64'), Number(match[1]));
 }
 
-/**
- * Whether an md5 verifier from pg_authid belongs to this role and password. PostgreSQL: src/common/md5_common.c,
- * pg_md5_encrypt.
- */
-export function matchesMd5Verifier(stored: string, { role, password }: { role: string; password: string }): boolean {
-  return stored === `md5${createHash('md5').update(`${password}${role}`).digest('hex')}`;
+type Md5Input = Readonly<{ role: string; password: string }>;
+
+/** PostgreSQL: src/common/md5_common.c, pg_md5_encrypt. */
+export function createMd5Verifier({ role, password }: Md5Input): string {
+  return `md5${createHash('md5').update(`${password}${role}`).digest('hex')}`;
 }
+
+/** Whether an md5 verifier from pg_authid belongs to this role and password. */
+export const matchesMd5Verifier = (stored: string, input: Md5Input): boolean => stored === createMd5Verifier(input);
 
 /** The characters that SASLprep removes: RFC 3454, table B.1. */
 const droppedCharacter = /[\u00AD\u1806\u200B\u2060\uFEFF\p{Join_Control}]|[\u180B-\u180D]|[\uFE00-\uFE0F]|\u034F/u;

@@ -25,6 +25,7 @@ import {
   text,
   valueList,
   registerExpectedValue,
+  trueOrFalse,
 } from '../../../lib/config-file/values.ts';
 
 const lagText = 'a size, such as 16MB, or none';
@@ -79,6 +80,12 @@ const serverAddressKeys = {
   ),
 };
 
+const stopKey = key(
+  trueOrFalse.optional(),
+  '`true`: once the copy is complete, cfha shuts the server down for good. `false`: the region is only a copy, and the server stays in use',
+  'none: a new region needs this key, except with `follow`',
+);
+
 const sourceSchema = mapping({
   in_place: key(
     flag.optional(),
@@ -100,6 +107,7 @@ const sourceSchema = mapping({
         'every node streams from the server, which stays in use until [`cfha cutover`](build/move.md); the role must be a superuser',
         'bootstrap copies the server once, and starts the region',
       ),
+      stop: stopKey,
     }).optional(),
     'take a base backup of a running server',
     'no server',
@@ -109,6 +117,7 @@ const sourceSchema = mapping({
       ...serverAddressKeys,
       user: key(anyRoleName, 'superuser of the server'),
       password: key(passwordSourceSchema, 'password of the superuser'),
+      stop: stopKey,
     }).optional(),
     'copy all roles and databases of a running server with pg_dump; its version is 9.2 or later, and not newer than the region’s',
     'no server',
@@ -132,7 +141,7 @@ const sourceSchema = mapping({
         'the settings that cfha derives from the old data',
       ),
     }).optional(),
-    'upgrade a copy of the data of an earlier major version with pg_upgrade; the old directory stays as it is',
+    'upgrade a copy of the data of an earlier major version with pg_upgrade; the old data stay, and no server can start on them',
     'no directory',
   ),
   backup: key(
@@ -184,7 +193,7 @@ export const postgresSchema = mapping({
   ),
   source: key(
     sourceSchema.optional(),
-    'an existing database that the region takes over, in one of seven ways; `in_place`, `tar`, `clone` and `backup` need the same major version ([all ways](build/bring-your-database.md))',
+    'an existing database that the region takes over, in one of seven ways; `in_place`, `tar`, `clone` and `backup` need the same major version ([all ways](build/move.md))',
     'a new database is created',
   ),
   application: key(

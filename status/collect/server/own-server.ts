@@ -34,12 +34,14 @@ type OwnServer = Pick<StatusFacts, 'local' | 'certificateExpiry' | 'drift'> & {
 const maxWarnings = 20;
 
 // Selects the settings from cfha.conf, which bootstrap writes, that a later configuration file overrides. The query
-// ignores the agent's own files and its pause of the WAL summarizer, which override settings on purpose. Only a
-// superuser can run this query.
+// ignores the agent's own files and its pause of the WAL summarizer, which override settings on purpose. So does
+// a move, for what the old server's consumers and clients need. Only a superuser can run this query.
 const driftSql = `with lines as materialized (select lower(name) as name, setting, sourcefile, seqno from pg_file_settings where ${isNoPauseSql})
  select coalesce(string_agg(distinct name, ' '), '') as names from lines ours join lines later using (name)
  where ours.sourcefile like '%/cfha.conf' and later.seqno > ours.seqno and later.setting <> ours.setting
- and later.sourcefile !~ '${agentFilePattern}'`;
+ and later.sourcefile !~ '${agentFilePattern}' and not case
+  when name in ('max_wal_senders', 'max_replication_slots') and later.setting || ours.setting ~ '^[0-9]{2,16}$' then later.setting::numeric > ours.setting::numeric
+  else (name, later.setting) in (('wal_level', 'logical'), ('ssl_ca_file', 'cfha-old-server/ssl_ca_file')) end`;
 
 export async function readOwnServer(context: ActionContext): Promise<OwnServer> {
   const { node, parameters } = context.call;

@@ -11,6 +11,9 @@ import { localExec } from '../../../lib/host/processes/local.ts';
 import { isSentence } from './findings.ts';
 import { contextOf, describeMessage, drift, must, reach } from './server.ts';
 import { oldData, type Move } from './source.ts';
+import { compareSourceSettings } from '../../../bootstrap/setting-changes/preflight.ts';
+import { listSourceDifferences } from '../../../bootstrap/source/comparison/request.ts';
+import type { Message } from '../../../region/messages.ts';
 
 export type Source = Readonly<Record<string, unknown>>;
 
@@ -20,7 +23,7 @@ export function expectEqual(found: unknown, wanted: unknown, what: string): void
 }
 
 export const dumped = ({ from }: Move): Source => ({
-  dump: { address: '127.0.0.1', port: from.port, user: 'mover', password: { file: 'source.password' } },
+  dump: { address: '127.0.0.1', port: from.port, user: 'mover', password: { file: 'source.password' }, stop: false },
 });
 export const upgraded = (move: Move): Source => ({ upgrade: { data: oldData(move), programs: move.from.bindir } });
 
@@ -32,8 +35,9 @@ export async function bring(
   { to }: Move,
   source: Source,
   interfere?: (command: Command) => Promise<unknown>,
+  accepted: readonly string[] = ['SOURCE_DIFFERS'],
 ): Promise<readonly string[]> {
-  const context = contextOf(to, { source });
+  const context = { ...contextOf(to, { source }), accepted };
   return reach(context, [buildInstanceInitialisedGoal(context)], interfere);
 }
 
@@ -56,12 +60,23 @@ export async function inspect({ to }: Move, source: Source): Promise<readonly st
   const context = contextOf(to, { source });
   const hosts: Pick<Hosts, 'run'> = { run: (_, command) => localExec({ ...command, timeoutMs: 300_000 }) };
   const findings = listSourceContentFindings(context, await inspectSource(context, hosts as Hosts, ['db1']));
-  // Every copy has this note.
-  return findings.filter(({ code }) => code !== 'SOURCE_DOWNTIME').map(describeMessage);
+  // Every copy has the first of these, and every file the second.
+  return findings.filter(({ code }) => code !== 'SOURCE_DOWNTIME' && code !== 'SOURCE_UNSEEN').map(describeMessage);
 }
 
 /** Throws unless these are the messages, in this order. … stands for anything. */
 export function expectMessages(found: readonly string[], wanted: readonly string[]): void {
   if (found.length !== wanted.length || !wanted.every((one, n) => isSentence(found[n] ?? '', one)))
     throw new Error(`the messages are:\n${found.join('\n')}\nand not:\n${wanted.join('\n')}`);
+}
+
+/** Returns the differences that the preflight, and so a rehearsal, names for a running source. */
+export async function listDifferences({ to }: Move, postgres: object): Promise<readonly Message[]> {
+  const context = contextOf(to, postgres);
+  const hosts = { run: (_, command) => localExec({ ...command, timeoutMs: 300_000 }) } as Hosts;
+  const found = [
+    ...(await listSourceDifferences(context, hosts, undefined)),
+    ...(await compareSourceSettings({ context, hosts }, new Map())),
+  ];
+  return found.filter(({ code }) => code !== 'SETTINGS_CHANGE');
 }

@@ -793,9 +793,7 @@ export const ofSources = [
   'SOURCE_UNREAD',
   'SETTINGS_CHANGE',
   'SETTINGS_UNCOMPARED',
-  'SOURCE_SETTINGS',
-  'SOURCE_SETTINGS_REFUSED',
-  'SOURCE_SETTINGS_OWNED',
+  'SOURCE_DIFFERS',
   'SOURCE_COLLATION',
   'SOURCE_DOWNTIME',
   'SOURCE_LEFT_BEHIND',
@@ -832,7 +830,7 @@ export const ofBackups = [
 ] as const;
 
 /** Findings about a move: provoked in test/unit/bootstrap/source/cutover/ and in the suite cutover. */
-export const ofMoves = ['MOVE_REFUSED', 'SOURCE_SLOTS_UNLIMITED', 'SOURCE_HAS_STANDBYS'] as const;
+export const ofMoves = ['MOVE_REFUSED', 'SOURCE_SLOTS_UNLIMITED', 'SOURCE_HAS_STANDBYS', 'SOURCE_UNSEEN'] as const;
 
 /** Findings about `--replace`: provoked in replacement.ts. */
 export const ofReplacement = ['REPLACED_IS_MEMBER', 'REPLACED_WITHOUT_PRIMARY'] as const;

@@ -1,11 +1,12 @@
 // A server of PostgreSQL 13 as an administrator may have it, and a new instance of 17 that gets its roles and
 // databases.
-import { appendFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { passwords } from '../../unit/bootstrap/pretend-hosts.ts';
 import type { Rig } from '../agent/side.ts';
 import { ensureInstallation, type InstallableVersion } from '../postgres/installations.ts';
 import { end, makeServer, must, type Server } from './server.ts';
+import { expect } from '../waiting.ts';
 
 export type Move = Readonly<{ from: Server; to: Server }>;
 
@@ -52,6 +53,17 @@ export async function startSource({ from }: Move, environment: readonly string[]
       'start',
     ),
   );
+}
+
+/** Throws unless a move has kept the source from starting. Then starts it as the manual says. */
+export async function goBack(move: Move): Promise<void> {
+  const start = await startSource(move).then(
+    () => 'has started',
+    () => 'is barred',
+  );
+  expect(start === 'is barred', 'the old server has started after the move');
+  rmSync(join(oldData(move), 'standby.signal'));
+  await startSource(move);
 }
 
 export async function stopSource({ from }: Move): Promise<void> {

@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { createOtherOrder } from '../postgres/locale.ts';
 import { sqlOn } from '../region/several.ts';
 import { untilPrimary } from '../region/kinds/jobs.ts';
 import { withRegionFile, type Stage } from '../region/stage.ts';
@@ -15,7 +16,12 @@ import { expect, waitUntil } from '../waiting.ts';
 export type OldServer = Readonly<{
   /** Its region file lets the nodes follow the old server. */
   stage: Stage;
+  /** The parent of `data`, with the server's socket. */
+  folder: string;
   data: string;
+  bindir: string;
+  /** Returns the command that runs a program as postgres, in the server's environment. */
+  asPostgres: (...argv: readonly string[]) => readonly string[];
   /** Runs a program of PostgreSQL as postgres, which connects to the application's database. */
   run: (program: string, ...args: readonly string[]) => Promise<string>;
   sql: (text: string) => Promise<string>;
@@ -23,7 +29,7 @@ export type OldServer = Readonly<{
   isWritable: () => Promise<boolean>;
 }>;
 
-export async function withOldServer<T>(plain: Stage, work: (old: OldServer) => Promise<T>): Promise<T> {
+export async function withOldServer<T>(plain: Stage, work: (old: OldServer) => Promise<T>, bindir = bin): Promise<T> {
   installPackages({ postgresql: '/usr/lib/postgresql' });
   const folder = mkdtempSync('/var/tmp/cfha-old-');
   execFileSync('chown', ['postgres:', folder]);
@@ -38,13 +44,15 @@ export async function withOldServer<T>(plain: Stage, work: (old: OldServer) => P
     '/',
     `PGHOST=${folder}`,
     'PGDATABASE=vmdb_production',
+    `LOCPATH=${await createOtherOrder(folder)}`,
   ];
   const run: OldServer['run'] = async (program, ...args) =>
-    (await plain.must('admin', [...asPostgres, `${bin}/${program}`, ...args], { timeoutMs: 3_600_000 })).trim();
+    (await plain.must('admin', [...asPostgres, `${bindir}/${program}`, ...args], { timeoutMs: 3_600_000 })).trim();
   const sql = (text: string): Promise<string> => run('psql', '-XAtqc', text);
   const start = (): Promise<string> => run('pg_ctl', '-D', data, '-l', `${data}.log`, 'start');
   const isWritable = async (): Promise<boolean> =>
-    (await plain.on('admin', [...asPostgres, `${bin}/psql`, '-XAtc', 'SELECT pg_is_in_recovery()'])).stdout === 'f\n';
+    (await plain.on('admin', [...asPostgres, `${bindir}/psql`, '-XAtc', 'SELECT pg_is_in_recovery()'])).stdout ===
+    'f\n';
   const { file, secret } = plain.region.passwords.cloudforms;
   const clone = `{ address: ${adminAddress}, user: postgres, password: { file: ${file} }, follow: true }`;
   const text = plain.region.text.replace('\npostgres:\n', `$&  source: { clone: ${clone} }\n`);
@@ -62,9 +70,19 @@ export async function withOldServer<T>(plain: Stage, work: (old: OldServer) => P
     ];
     await run('psql', '-Xq', '-d', 'postgres', ...setUp.flatMap((statement) => ['-c', statement]));
     await sql('SET ROLE cloudforms; CREATE TABLE moved (id uuid DEFAULT gen_random_uuid())');
-    return await work({ stage: withRegionFile(plain, 'move.yaml', text), data, run, sql, start, isWritable });
+    return await work({
+      stage: withRegionFile(plain, 'move.yaml', text),
+      folder,
+      data,
+      bindir,
+      asPostgres: (...argv) => [...asPostgres, ...argv],
+      run,
+      sql,
+      start,
+      isWritable,
+    });
   } finally {
-    await plain.on('admin', [...asPostgres, `${bin}/pg_ctl`, '-D', data, '-m', 'immediate', 'stop']);
+    await plain.on('admin', [...asPostgres, `${bindir}/pg_ctl`, '-D', data, '-m', 'immediate', 'stop']);
     rmSync(folder, { recursive: true });
   }
 }

@@ -26,7 +26,7 @@ export async function startSource(
   const configuration = `listen_addresses = '${address}'\n${wishes.configuration ?? ''}`;
   const server = await startProduction(stage, { ...wishes, configuration });
   await runScript(server, `CREATE ROLE mover SUPERUSER LOGIN PASSWORD '${passwords.source}'`);
-  return { ...server, login: { address, port: 5432, user: 'mover', password: { file: 'unused' } } };
+  return { ...server, login: { address, port: 5432, user: 'mover', password: { file: 'unused' }, stop: false } };
 }
 
 export type Move = Readonly<{

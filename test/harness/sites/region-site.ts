@@ -52,7 +52,8 @@ export const locateRegionFile = ({ testbed }: Pair, name: string): string =>
 async function bootstrapRegion(pair: Pair, template: RegionFile, { name, nodes, vip }: Region): Promise<void> {
   const keys = parse(template.text) as Keys;
   const password = { file: template.passwords.replicator.file };
-  const source = name === 'dc1' ? undefined : { clone: { address: vipAddress, user: 'replicator', password } };
+  const source =
+    name === 'dc1' ? undefined : { clone: { address: vipAddress, user: 'replicator', password, stop: false } };
   const access = [{ database: ['replication', 'postgres'], role: 'replicator', address: network }];
   const file = {
     ...keys,

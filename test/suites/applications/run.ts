@@ -67,15 +67,6 @@ function listPlaces(world: World, onApplications: (lines: string) => Promise<str
   };
 }
 
-async function describeRegion(follow: Follow): Promise<void> {
-  const plan = await follow('2. Describe the region');
-  for (const line of [
-    'roles: [{ name: zabbix }]',
-    `access: [{ database: zabbix, role: zabbix, address: ${applicationsAddress} }]`,
-  ])
-    expect(plan.includes(line), `the plan lacks: ${line}`);
-}
-
 /** The other node fences the lost one, which switches it on again. */
 async function losePower(stage: Stage): Promise<void> {
   await stage.testbed.power('off', 'db1');
@@ -142,7 +133,7 @@ async function moveAndWork(world: World, follow: Follow): Promise<readonly strin
   };
   const duringBuild = await play('the build', onOldServer, async () => {
     await follow('1. Prepare the old server');
-    await describeRegion(follow);
+    await follow('2. Describe the region');
     await follow('3. Build the region');
     problems.push(...(await askOtherCommands(stage)));
     await losePower(stage);

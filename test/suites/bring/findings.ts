@@ -2,7 +2,6 @@
 // and collations.
 import { appendFileSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import pg from 'pg';
 import {
   bring,
   dumped,
@@ -24,7 +23,7 @@ import {
   stopSource,
   type Move,
 } from '../../harness/bootstrap/source.ts';
-import { ensureGermanLocale, germanLocale } from '../../harness/postgres/locale.ts';
+import { createOtherOrder } from '../../harness/postgres/locale.ts';
 import { preparations } from './awkward-paths.ts';
 
 /** PostgreSQL 17 has no adminpack any more. The Austrian locale exists for the source server only. */
@@ -57,74 +56,44 @@ export async function findMissingParts(move: Move): Promise<void> {
   expectMessages(await errors(upgraded(move)), [library]);
 }
 
-/** `root` and `zabbix` own databases, and `reader` only has a session. */
-export async function findRefusedLogins(move: Move): Promise<void> {
-  await createSource(move);
-  await ask(
-    move.from,
-    'postgres',
-    "CREATE ROLE zabbix LOGIN; CREATE DATABASE zabbix OWNER zabbix; ALTER ROLE reader PASSWORD 'r'",
-  );
-  const session = new pg.Client({
-    host: '127.0.0.1',
-    port: move.from.port,
-    user: 'reader',
-    password: 'r',
-    database: 'zabbix',
-  });
-  await session.connect();
-  const notes = (await inspect(move, dumped(move)).finally(() => session.end())).filter((one) =>
-    one.includes('will refuse'),
-  );
-  const names = /will refuse them: (.*?)\. If/.exec(notes.join())?.[1]?.split(', ');
-  expectEqual(names?.toSorted(), ['reader to zabbix', 'root to vmdb_production', 'zabbix to zabbix'], notes.join());
-}
-
-const sorted = `CREATE DATABASE "it's sorted" TEMPLATE template0 LOCALE '${germanLocale}';
+const sorted = `CREATE DATABASE "it's sorted" TEMPLATE template0 LOCALE 'en_US.UTF-8';
 \\connect "it's sorted"
-CREATE TABLE words (id integer PRIMARY KEY, word text);
-CREATE INDEX "By word" ON words (word);
+CREATE TABLE words (id serial PRIMARY KEY, word text, letters text);
+INSERT INTO words (word, letters) SELECT 'user' || (ARRAY['-', '_', '.', ''])[n % 4 + 1] || n, 'a' || n FROM generate_series(1, 2000) n;
+CREATE UNIQUE INDEX "By word" ON words (word);
+CREATE INDEX by_letters ON words (letters);
 CREATE INDEX by_bytes ON words (word COLLATE "C");
+CREATE INDEX early ON words (id) WHERE word < 'user1';
 `;
 
-const glibcNote = (built: string) =>
-  `SOURCE_COLLATION: database it's sorted has indexes that were sorted by glibc ${built}, and the first node has 2.…: public."By word". …`;
+/** Restarts the source with a locale en_US that sorts by bytes, as if it had another C library. */
+async function sortDifferently(move: Move): Promise<void> {
+  await must(['localedef', '-i', 'en_US', '-f', 'UTF-8', 'en_US.UTF-8']);
+  await createSource(move);
+  await stopSource(move);
+  await startSource(move, [`LOCPATH=${await createOtherOrder(move.from.root)}`]);
+  await ask(move.from, 'postgres', sorted);
+}
 
-const selectCollationNotes = (messages: readonly string[]) =>
-  messages.filter((one) => /^SOURCE_(COLLATION|UNREAD)/.test(one));
-
-/** Runs the commands of the notes in the new region, and returns the indexes that have new files afterwards. */
-async function followNotes({ to }: Move, notes: readonly string[]): Promise<readonly string[]> {
-  const sql = "SELECT relname, relfilenode FROM pg_class WHERE relkind = 'i' AND oid >= 16384 ORDER BY 1";
-  const before = await ask(to, "it's sorted", sql);
-  for (const note of notes)
-    await must([
-      'env',
-      '-C',
-      '/',
-      `PGHOST=${to.root}`,
-      'sh',
-      '-c',
-      /Run (.*) on the primary/.exec(note)?.[1] ?? 'false',
-    ]);
-  const changed = (await ask(to, "it's sorted", sql)).split('\n').filter((line) => !before.includes(line));
-  return changed.map((line) => line.split('|')[0] ?? '');
+/** `by_letters` has the same order in both libraries, so it is only tested. */
+async function expectRebuilt(move: Move, source: Source): Promise<void> {
+  const notes = await bring(move, source);
+  const rebuilt = /were rebuilt[^:]*: (.*?)\. Expect/.exec(notes.join('\n'))?.[1];
+  expectEqual(rebuilt, `public."By word" in it's sorted, public.early in it's sorted`, 'the rebuilt indexes');
+  await startRegion(move, source);
+  const check = `CREATE EXTENSION amcheck; SELECT count(bt_index_check(indexrelid, true)::text) FROM pg_index WHERE indrelid = 'words'::regclass;
+    SELECT datcollversion = pg_database_collation_actual_version(oid) FROM pg_database WHERE datname = current_database()`;
+  expectEqual(await ask(move.to, "it's sorted", check), '5\nt', 'amcheck, and the recorded version');
 }
 
 /** The catalog gets the version that initdb of PostgreSQL 13 records on EL 7. */
 export async function findCollationsOfUpgrade(move: Move): Promise<void> {
-  ensureGermanLocale();
-  await createSource(move);
-  await ask(move.from, 'postgres', sorted);
-  const source = upgraded(move);
-  expectMessages(selectCollationNotes(await inspect(move, source)), []);
+  await sortDifferently(move);
   await ask(move.from, "it's sorted", "UPDATE pg_collation SET collversion = '2.17' WHERE collversion IS NOT NULL");
-  expectMessages(selectCollationNotes(await inspect(move, source)), [glibcNote('2.17')]);
+  const notes = (await inspect(move, upgraded(move))).filter((one) => /^SOURCE_(COLLATION|UNREAD)/.test(one));
+  expectMessages(notes, ["SOURCE_COLLATION: database it's sorted has indexes that were sorted by glibc 2.17, …"]);
   await stopSource(move);
-  const notes = selectCollationNotes(await bring(move, source));
-  expectMessages(notes, [glibcNote('2.17')]);
-  await startRegion(move, source);
-  expectEqual(await followNotes(move, notes), ['By word'], 'the rebuilt indexes');
+  await expectRebuilt(move, upgraded(move));
 }
 
 /** Each function prepares a running server as a source of the region's own version. */
@@ -138,21 +107,15 @@ export const physicalCopies: Readonly<Record<string, (move: Move) => Promise<Sou
   },
 };
 
-const otherVersions = `CREATE COLLATION present (provider = icu, locale = 'de');
-CREATE COLLATION former (provider = icu, locale = 'de', version = '153.14');
-CREATE INDEX by_present ON words (word COLLATE present);
-CREATE INDEX by_former ON words (word COLLATE former);
-UPDATE pg_database SET datcollversion = '2.28' WHERE datname = current_database();`;
-
+/** A running source shows its order, so only the others need another recorded version. */
 export async function findCollationsOfCopy(given: Move, prepare: (move: Move) => Promise<Source>): Promise<void> {
-  ensureGermanLocale();
   const move = await fromVersion(given, 17);
-  await createSource(move);
-  await ask(move.from, 'postgres', sorted + otherVersions);
-  const source = await prepare(move);
-  const notes = selectCollationNotes(await bring(move, source)).toSorted();
-  const icuNote = 'SOURCE_COLLATION: … sorted by ICU collation 153.14, and the first node has 1…: public.by_former. …';
-  expectMessages(notes, [icuNote, glibcNote('2.28')]);
-  await startRegion(move, source);
-  expectEqual(await followNotes(move, notes), ['By word', 'by_former'], 'the rebuilt indexes');
+  await sortDifferently(move);
+  const version = prepare === preparations.clone ? 'datcollversion' : "'2.28'";
+  await ask(
+    move.from,
+    "it's sorted",
+    `UPDATE pg_database SET datcollversion = ${version} WHERE datname = current_database()`,
+  );
+  await expectRebuilt(move, await prepare(move));
 }

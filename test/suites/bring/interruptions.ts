@@ -54,8 +54,8 @@ async function endAfter(move: Move, source: Source, count: number): Promise<stri
   }
 }
 
-/** Only this command follows the rename of the complete copy. */
-const afterRename = 'mark the tablespaces as complete';
+/** Only these commands follow the rename of the complete copy. */
+const afterRename = /^(keep a server from starting|mark the tablespaces as complete|$)/;
 
 /** Each run gets one command further than the run before. Until the rename, the region has no data directory. */
 export async function interruptAfterEachCommand(move: Move, source: Source): Promise<void> {
@@ -63,7 +63,7 @@ export async function interruptAfterEachCommand(move: Move, source: Source): Pro
   const before = await describeContent(move.from);
   if ('upgrade' in source) await stopSource(move);
   let count = 1;
-  for (; ((await endAfter(move, source, count)) ?? afterRename) !== afterRename; count++) {
+  for (; !afterRename.test((await endAfter(move, source, count)) ?? ''); count++) {
     expectEqual(existsSync(join(move.to.root, 'main')), false, `the region has data after ${count} commands`);
     expectEqual(await refusal(move, source), undefined, `the preflight after ${count} commands`);
   }

@@ -10,9 +10,10 @@ import {
   refusal,
   startRegion,
   upgraded,
+  listDifferences,
   type Source,
 } from '../../harness/bootstrap/goals.ts';
-import { asClient, must, type Server } from '../../harness/bootstrap/server.ts';
+import { asClient, must, describeMessage, type Server } from '../../harness/bootstrap/server.ts';
 import {
   ask,
   asService,
@@ -20,6 +21,7 @@ import {
   oldData,
   startSource,
   stopSource,
+  goBack,
   type Move,
 } from '../../harness/bootstrap/source.ts';
 import { ensureGermanLocale, germanLocale } from '../../harness/postgres/locale.ts';
@@ -50,11 +52,8 @@ listen_addresses = '127.0.0.1'
 wal_level = hot_standby
 `;
 
-const settingNotes = [
-  'SOURCE_SETTINGS: …below postgres.settings:\n    datestyle: "…\n    work_mem: "9MB"\nSettings…',
-  'SOURCE_SETTINGS_REFUSED: …17: sql_inheritance = on (removed); wal_keep_segments = 8 (replaced by wal_keep_size). …',
-  'SOURCE_SETTINGS_OWNED: …: listen_addresses (cfha); wal_level = hot_standby (cfha’s default is replica). …',
-];
+const lostSettings =
+  'SOURCE_LEFT_BEHIND: the region does not get the source’s values of these settings: …sql_inheritance…wal_keep_segments…';
 const collationNote =
   'SOURCE_COLLATION: database vmdb_production has indexes that were sorted by glibc of an unknown version, …: public.by_name. …';
 
@@ -99,28 +98,32 @@ async function expectBrought(move: Move, source: Source, before: string): Promis
   expectEqual(await describe(move.to), before, 'the copy');
   const owner = { role: 'cloudforms', password: passwords.owner, database: 'vmdb_production' };
   expectEqual(await asClient(move.to, owner, 'SELECT 1'), '1\n', 'a login');
+  expectEqual(await ask(move.to, 'postgres', 'SHOW work_mem; SHOW datestyle'), '9MB\nISO, DMY', 'the settings');
   return done.filter((line) => line.startsWith('SOURCE_'));
 }
 
 export async function byDumpOfOldServer(given: Move): Promise<void> {
   const move = await createOldSource(given);
-  expectMessages(await inspect(move, dumped(move)), [
-    'SOURCE_LEFT_BEHIND: …will refuse them: root to vmdb_production. …',
-    ...settingNotes,
-  ]);
-  expectMessages(await expectBrought(move, dumped(move), await describe(move.from)), [
-    'SOURCE_LEFT_BEHIND: the region does not get the source’s values of these settings: …work_mem. …',
-  ]);
+  expectMessages(await inspect(move, dumped(move)), []);
+  expectEqual(
+    (await listDifferences(move, { source: dumped(move) }))
+      .map(describeMessage)
+      .filter((one) => one.includes('the setting'))
+      .map((one) => /setting (\w+)/.exec(one)?.[1]),
+    ['sql_inheritance'],
+    'the settings that differ',
+  );
+  expectMessages((await expectBrought(move, dumped(move), await describe(move.from))).slice(0, 1), [lostSettings]);
 }
 
 export async function byUpgradeOfOldData(given: Move): Promise<void> {
   const move = await createOldSource(given);
   const before = await describe(move.from);
-  expectMessages(await inspect(move, upgraded(move)), [...settingNotes, collationNote]);
+  expectMessages(await inspect(move, upgraded(move)), [collationNote]);
   await stopSource(move);
-  expectMessages(await inspect(move, upgraded(move)), ['SOURCE_UNREAD: …its server does not run…', ...settingNotes]);
-  expectMessages(await expectBrought(move, upgraded(move), before), [collationNote]);
-  await startSource(move);
+  expectMessages(await inspect(move, upgraded(move)), ['SOURCE_UNREAD: …its server does not run…']);
+  expectMessages(await expectBrought(move, upgraded(move), before), [lostSettings]);
+  await goBack(move);
   expectEqual(await describe(move.from), before, 'the old data, which start again');
 }
 

@@ -10,9 +10,9 @@ import {
   createSource,
   describeContent,
   endMove,
+  goBack,
   makeMove,
   oldData,
-  startSource,
   stopSource,
   type Move,
 } from '../../harness/bootstrap/source.ts';
@@ -20,17 +20,13 @@ import type { Case } from '../../harness/suite/case.ts';
 import type { Level } from '../../harness/suite/entry.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
-import {
-  findCollationsOfCopy,
-  findCollationsOfUpgrade,
-  findMissingParts,
-  findRefusedLogins,
-  physicalCopies,
-} from './findings.ts';
+import { findCollationsOfCopy, findCollationsOfUpgrade, findMissingParts, physicalCopies } from './findings.ts';
 import { interrupt, interruptAfterEachCommand } from './interruptions.ts';
 import { bringLargeDatabase } from './large.ts';
 import { byDumpOfOldServer, byFileOfOldProgram, byUpgradeOfOldData } from './old-versions.ts';
 import { awkwardMoves } from './awkward-paths.ts';
+import { moveOddServers } from './oddities.ts';
+import { carryLoginsByDump, stopOldServer } from './old-server.ts';
 
 async function byDump(move: Move): Promise<void> {
   await createSource(move);
@@ -86,7 +82,7 @@ async function byUpgrade(move: Move): Promise<void> {
   await bring(move, source);
   await startRegion(move, source);
   expectEqual(await describeContent(move.to), before, 'the upgraded data');
-  await startSource(move);
+  await goBack(move);
   expectEqual(await describeContent(move.from), before, 'the old data, which start again');
 }
 
@@ -113,11 +109,21 @@ await runSuite<BringCase>({
     bringCase('9.5: old data are upgraded, and their hash indexes are valid', 'full', byUpgradeOfOldData),
     bringCase('9.5: a file of the old pg_dump is restored', 'full', byFileOfOldProgram),
     bringCase('missing extensions, libraries and locales are reported before the downtime', 'full', findMissingParts),
-    bringCase('the plan names the applications that the region would refuse', 'full', findRefusedLogins),
-    bringCase('upgrade: indexes of another glibc are named with their command', 'full', findCollationsOfUpgrade),
+    {
+      name: 'each random oddity of rules, roles and settings is carried over, or named before the downtime',
+      level: 'release',
+      play: async (move, { seed }) => moveOddServers(await move, seed),
+    },
+    ...(['clone', 'dump'] as const).map((way) =>
+      bringCase(`${way}: a late write fails the move, and the old server ends with the next one`, 'release', (move) =>
+        stopOldServer(move, way),
+      ),
+    ),
+    bringCase('dump: rules, md5 hashes and settings of 13 work in 17', 'full', carryLoginsByDump),
+    bringCase('upgrade: indexes of another glibc are rebuilt if their order differs', 'full', findCollationsOfUpgrade),
     ...awkwardMoves.map(({ way, play }) => bringCase(`${way}: awkward paths stay whole`, 'full', play)),
     ...Object.entries(physicalCopies).map(([way, prepare]) =>
-      bringCase(`${way}: indexes of another glibc or ICU are named with their command`, 'full', (move) =>
+      bringCase(`${way}: indexes of another glibc or ICU are rebuilt if their order differs`, 'full', (move) =>
         findCollationsOfCopy(move, prepare),
       ),
     ),

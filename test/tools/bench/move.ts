@@ -3,7 +3,7 @@ import { rounded, type Report } from '../../harness/figures.ts';
 import { expectCfha, limitSlots, moveWhileWriting, withOldServer } from '../../harness/move/old-server.ts';
 import { begin, type Stage } from '../../harness/region/stage.ts';
 
-const mostSeconds = 15;
+const mostSeconds = 10;
 /** The size of one unit of pgbench's scale. */
 const gigabytesPerScale = 0.0146;
 

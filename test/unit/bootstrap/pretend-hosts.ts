@@ -279,7 +279,6 @@ export class PretendHosts implements SideEffects {
     'prepare-directory': ({ host }) => void (host.unfinished = false),
     initdb: ({ host }) => (host.unfinished ? 'directory is not empty' : void (host.unfinished = true)),
     'copy-old': ({ host }) => (host.unfinished ? 'directory is not empty' : void (host.unfinished = true)),
-    'describe-instance': ({ host }) => (host.unfinished || host.data.state === 'foreign' ? undefined : 'no server'),
     ...sourceEffects,
     'adapt-data': ({ host }) => (host.unfinished || host.data.state === 'foreign' ? undefined : 'no such directory'),
     'include-settings': ({ host }) => (host.unfinished || host.data.state === 'foreign' ? undefined : 'no such file'),

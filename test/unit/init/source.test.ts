@@ -13,14 +13,8 @@ const survey = {
     { name: 'redmine', owner: 'redmine', mayLogIn: true },
     { name: 'zabbix', owner: 'zabbix', mayLogIn: true },
   ],
-  logins: [
-    { role: 'redmine', database: 'redmine', address: '10.77.0.5' },
-    { role: 'report', database: 'redmine', address: '192.0.2.7' },
-    { role: 'postgres', database: 'zabbix', address: '10.77.0.9' },
-    { role: 'zabbix', database: 'zabbix', address: '10.77.0.6' },
-    { role: 'zabbix', database: 'zabbix', address: '10.77.0.7' },
-    { role: 'zabbix', database: 'zabbix', address: undefined },
-  ],
+  md5Roles: [],
+  rules: [],
 };
 
 it.each([
@@ -42,19 +36,16 @@ it.each([
   expect(fitAnswers({ ...answers, ...given }, survey)).toMatchObject({ database, owner }),
 );
 
-it('admits the applications of the source, and names the login that no rule can admit', () => {
+it('names the databases of the source and their owners, and writes no rule itself', () => {
   const { file, notes } = addApplications(buildRegionFile(fitAnswers(answers, survey)), survey);
   expect(file.postgres).toMatchObject({
     databases: [
       { name: 'archive', owner: 'keeper' },
       { name: 'zabbix', owner: 'zabbix' },
     ],
-    roles: [{ name: 'keeper', login: false }, { name: 'zabbix' }, { name: 'report' }],
-    access: [
-      { database: 'redmine', role: 'report', address: '192.0.2.7' },
-      { database: 'zabbix', role: 'zabbix', address: '10.77.0.0/24' },
-    ],
+    roles: [{ name: 'keeper', login: false }, { name: 'zabbix' }],
   });
-  expect(notes).toEqual([expect.stringMatching(/: postgres to zabbix$/)]);
+  expect(file.postgres).not.toHaveProperty('access');
+  expect(notes).toEqual([]);
   expect(findFileProblems(answers, file)).toEqual([]);
 });

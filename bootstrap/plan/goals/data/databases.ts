@@ -63,7 +63,7 @@ export function buildDatabasesPresentGoal(context: RegionContext): Goal {
   const { databases: more, database } = context.spec.postgres;
   const compare = (facts: Facts): Corrections => {
     const { host } = findPrimaryHost(context, facts);
-    return { roles: listRoleChanges(context, host.server), databases: listDatabaseCorrections(context, host) };
+    return { roles: listRoleChanges(context, host), databases: listDatabaseCorrections(context, host) };
   };
   return {
     id: 'database/present',
@@ -86,7 +86,7 @@ export function buildDatabasesPresentGoal(context: RegionContext): Goal {
  */
 export function listReplicationRoleRepairs(context: RegionContext, facts: Facts): readonly Command[] {
   if (context.adoption !== undefined) return [];
-  const all = listRoleChanges(context, findPrimaryHost(context, facts).host.server);
+  const all = listRoleChanges(context, findPrimaryHost(context, facts).host);
   const roles = all.filter(({ role }) => role === context.spec.postgres.replication.user);
   return listCommands(context, facts, { roles, databases: [] });
 }

@@ -1,13 +1,10 @@
 // The goal that the first node has a PostgreSQL instance. The instance is created by initdb, or comes from
 // `postgres.source`.
-import { buildGoalCall, parseCallAnswer } from '../../../../lib/host/node-calls/call.ts';
+import { buildGoalCall } from '../../../../lib/host/node-calls/call.ts';
 import type { RegionContext } from '../../../context.ts';
 import { buildSettingsEdit, serviceUser } from '../../../files/data-directory.ts';
 import { getHostFacts, type HostFacts } from '../../../look/facts.ts';
 import type { Command, Goal } from '../../goal.ts';
-import { describeInstanceCall } from '../../../source/look/source-reader.ts';
-import { listCollationFindings } from '../../../source/findings/collations.ts';
-import { listUnreadableSourceNotes } from '../../../source/findings/source.ts';
 import { writeFileCommand } from '../nodes.ts';
 import {
   runSqlArgv,
@@ -17,18 +14,28 @@ import {
   startServerArgv,
   stopServerArgv,
 } from './standby-data.ts';
-import { findOwnerSuperuserKey, formatRolesAndDatabasesSql } from '../../../files/roles.ts';
+import { findOwnerSuperuserKey, formatRolesAndDatabasesSql, listRolePasswords } from '../../../files/roles.ts';
 import { findSourceLocation } from '../../../../region/file/schema.ts';
-import type { PrivateServer } from '../../../source/copy/clients.ts';
 import { analyzeCall } from '../../../source/copy/statistics.ts';
 import { restoreFileCall } from '../../../source/copy/dump-file.ts';
-import { buildCarrySettingsCommand, buildCopyCommands, buildMoveCall } from '../../../source/goals/copies.ts';
+import { buildCopyCommands, createServerCommandBuilder } from '../../../source/goals/copies.ts';
 import { listUpgradeCommands } from '../../../source/goals/upgrade.ts';
 import { testNewFilesCommand } from '../../../files/host-access.ts';
-import { findSocketDirectory } from '../../../files/private-socket.ts';
+import { findSocketDirectory, formatPrivateConnection } from '../../../files/private-socket.ts';
 import { buildFirstWalCommands } from '../../../wal-volume/goals.ts';
 import { ensureSuperuserCall } from '../../../source/copy/superuser.ts';
-import { adaptDataCall, includeSettingsCall } from '../../../../node/data/settings-files.ts';
+import { includeSettingsCall } from '../../../../node/data/settings-files.ts';
+import { refreshSettingsCall } from '../../../source/follower/refresh.ts';
+import { buildMoveCall } from '../../../source/goals/move-call.ts';
+import {
+  buildAccessCommand,
+  buildRequireSameCommand,
+  buildSettleCollationsCommand,
+  buildSettleCopyCommand,
+  hasOldServer,
+  listAdaptCommands,
+  listCarryCommands,
+} from '../../../source/goals/instance.ts';
 
 /**
  * A new instance needs no separate test of its files: it replaces nothing, and starts with them before it gets its
@@ -48,17 +55,27 @@ function buildIncludeCommand({ layout }: RegionContext, data: string): Command {
   return { on: layout.first.name, summary, ...buildSettingsEdit(includeSettingsCall, { data }) };
 }
 
-/** Returns the command that reads the collations of all databases, and reports the indexes that may need a rebuild. */
-function buildCollationCommand(context: RegionContext, server: PrivateServer): Command {
-  return {
-    on: context.layout.first.name,
-    summary: 'compare the versions of the collations',
-    ...buildGoalCall(describeInstanceCall, { server, version: context.layout.version }, serviceUser),
-    readNotes: (result) => {
-      const source = parseCallAnswer(describeInstanceCall, result);
-      return [...listUnreadableSourceNotes(source), ...listCollationFindings(context, source)];
-    },
-  };
+/** Returns the commands that give the unfinished instance the configuration of its source and of the region. */
+function listConfigurationCommands(context: RegionContext, adapt: readonly Command[]): Command[] {
+  const { building, data, first } = context.layout;
+  return [
+    ...listCarryCommands(context, building),
+    ...adapt,
+    ...context.serverFiles.map((file) =>
+      writeFileCommand(first.name, { ...file, path: file.path.replace(data, () => building) }),
+    ),
+    buildIncludeCommand(context, building),
+    buildAccessCommand(context, building),
+  ];
+}
+
+/** Like `listConfigurationCommands`, for a copy that has followed its old server since then. */
+export function listRefreshCommands(context: RegionContext): Command[] {
+  const { clone } = context.spec.postgres.source ?? {};
+  if (clone === undefined) return [];
+  const fetch = createServerCommandBuilder(context, clone)('fetch the present settings of', refreshSettingsCall);
+  // The preflight has compared the settings.
+  return [fetch, ...listConfigurationCommands(context, [])].map(({ readNotes: _, ...command }) => command);
 }
 
 /**
@@ -69,8 +86,7 @@ type CopyStages = Readonly<Record<'discard' | 'fill' | 'recover' | 'roles' | 'at
   Readonly<{ rename: Command }>;
 
 export function listCopyStages(context: RegionContext): CopyStages {
-  const { layout, serverFiles, accessFile } = context;
-  const { building, data, first } = layout;
+  const { building, first } = context.layout;
   const { discard, fill, recover, attach, finish } = buildCopyCommands(context);
   const wal = buildFirstWalCommands(context);
   return {
@@ -78,10 +94,7 @@ export function listCopyStages(context: RegionContext): CopyStages {
     fill: [
       ...listFillDataDirectoryCommands(context),
       ...fill,
-      ...[...serverFiles, accessFile].map((file) =>
-        writeFileCommand(first.name, { ...file, path: file.path.replace(data, () => building) }),
-      ),
-      buildIncludeCommand(context, building),
+      ...listConfigurationCommands(context, listAdaptCommands(context, building)),
     ],
     recover: [...recover],
     roles: listDatabaseCommands(context, building),
@@ -102,19 +115,16 @@ function listNewInstanceCommands(context: RegionContext): Command[] {
  * and repeats all commands, once the server is shut down.
  */
 function listInPlaceTakeoverCommands(context: RegionContext): Command[] {
-  const { layout, serverFiles, accessFile } = context;
-  const { data, first, version } = layout;
+  const { layout, serverFiles } = context;
+  const { data, first } = layout;
   const mark = serverFiles.filter(({ path }) => path.endsWith('/cfha.conf'));
   const others = serverFiles.filter(({ path }) => !path.endsWith('/cfha.conf'));
   return [
-    buildCarrySettingsCommand(context, data),
-    {
-      on: first.name,
-      summary: 'save the present pg_hba.conf, and adapt the settings',
-      ...buildSettingsEdit(adaptDataCall, { data, version }),
-    },
-    ...[...others, accessFile].map((file) => writeFileCommand(first.name, file)),
+    ...listCarryCommands(context, data),
+    ...listAdaptCommands(context, data),
+    ...others.map((file) => writeFileCommand(first.name, file)),
     buildIncludeCommand(context, data),
+    buildAccessCommand(context, data),
     ...listDatabaseCommands(context, data),
     ...mark.map((file) => writeFileCommand(first.name, file)),
   ];
@@ -148,7 +158,7 @@ function listFillDataDirectoryCommands(context: RegionContext): Command[] {
  * Returns the commands that create roles and databases. The server accepts no TCP connections while these commands run.
  */
 function listDatabaseCommands(context: RegionContext, folder: string): Command[] {
-  const { spec, verifiers } = context;
+  const { spec } = context;
   const socket = findSocketDirectory({ data: folder, port: spec.postgres.port });
   const ifLinked = (summary: string, run: Command['run']): Command[] =>
     socket === folder ? [] : [buildFirstNodeCommand(context, summary, run)];
@@ -173,20 +183,27 @@ function listDatabaseCommands(context: RegionContext, folder: string): Command[]
   const start = startServerArgv(context, folder, options);
   // A cutover has stopped the source, and its clients wait.
   const isCutover = context.move === 'cutover';
-  const { before, after } = isCutover ? { before: [], after: [] } : listSourceCommands(context, folder);
+  const { before, after } = listSourceCommands(context, folder);
   return [
     ...ifLinked('create a link for the private socket', ['ln', '-sfT', '--', folder, socket]),
     buildFirstNodeCommand(context, 'start the new instance with a private socket and without TCP', start),
     ...(isCutover ? [] : listSuperuserCommands(context, folder, start)),
     ...before,
-    {
-      ...buildFirstNodeCommand(context, 'create roles and databases', runSqlArgv(context, socket)),
-      input: formatRolesAndDatabasesSql(spec, verifiers, { keepsVerifiers: isCutover }),
-    },
+    buildRolesCommand(context, socket),
     ...after,
     buildFirstNodeCommand(context, 'stop the new instance', stopServerArgv(context, folder)),
     ...ifLinked('remove the link for the private socket', ['rm', '--', socket]),
   ];
+}
+
+/** The roles of an old server keep their stored passwords. A site of a pair logs in to the other one by SCRAM. */
+export function buildRolesCommand(context: RegionContext, socket: string): Command {
+  const { spec, verifiers, passwords } = context;
+  const keeps = hasOldServer(context) && spec.postgres.source?.backup === undefined && spec.pair === undefined;
+  return {
+    ...buildFirstNodeCommand(context, 'create roles and databases', runSqlArgv(context, socket)),
+    input: formatRolesAndDatabasesSql(spec, verifiers, keeps ? listRolePasswords(spec, passwords) : {}),
+  };
 }
 
 /** The other sources are loaded into the result of bootstrap's own initdb, or were read as postgres already. */
@@ -215,18 +232,21 @@ function listSourceCommands(context: RegionContext, data: string): SourceCommand
     ...buildMoveCall(analyzeCall, server, serviceUser),
   };
   if (source === undefined) return { before: [], after: [] };
-  if (source.dump !== undefined) return { before: [...buildCopyCommands(context).load, analyze], after: [] };
+  const settle = buildSettleCopyCommand(context, server);
+  // A cutover has compared before it stopped the old server.
+  if (context.move === 'cutover') return { before: [settle], after: [] };
   if (source.dump_file !== undefined) {
     const staysSuperuser = findOwnerSuperuserKey(spec) === true;
     const restored = { file: source.dump_file, database: database.name, owner: database.owner, staysSuperuser };
     const restore = buildGoalCall(restoreFileCall, { server, user: serviceUser, ...restored });
     return { before: [], after: [{ on, summary: `restore ${source.dump_file}`, ...restore }, analyze] };
   }
-  if (source.upgrade === undefined) {
-    const collations = buildCollationCommand(context, server);
-    return { before: [...buildCopyCommands(context).load, collations], after: [] };
-  }
-  return { before: [analyze], after: [] };
+  const { load, retire } = buildCopyCommands(context);
+  const compare = buildRequireSameCommand(context, server);
+  if (source.dump !== undefined) return { before: [...load, compare, analyze, ...retire], after: [] };
+  if (source.upgrade !== undefined) return { before: [compare, settle, analyze], after: [] };
+  const collations = buildSettleCollationsCommand(context, formatPrivateConnection(server), data);
+  return { before: [...load, compare, collations, settle, ...retire], after: [] };
 }
 
 /** For each key of `postgres.source`: the verb that describes in the output how the instance is created. */

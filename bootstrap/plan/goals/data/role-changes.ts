@@ -18,20 +18,26 @@ import {
   type Correction,
   type WantedRole,
 } from '../../../files/roles.ts';
-import type { ServerFacts } from '../../../look/facts.ts';
+import type { ServerFacts, HostFacts } from '../../../look/facts.ts';
 import { listMissingLoginClauses } from './replication-login.ts';
+import { isCarried, parseAccessFile, type AccessRule } from '../../../../region/access/access-file.ts';
+import { needsScram } from '../../../../region/access/password-form.ts';
 
 type PrimaryFacts = Extract<ServerFacts, { state: 'primary' }>;
 
 /** `creation`: the SQL that must run before the `sql` of any role. `effect`: what clients notice. */
 export type RoleChange = Correction & Readonly<{ role: string; creation?: string; effect?: string | undefined }>;
 
-export function listRoleChanges(context: RegionContext, server: ServerFacts): readonly RoleChange[] {
+export function listRoleChanges(context: RegionContext, { server, access = '' }: HostFacts): readonly RoleChange[] {
   if (server.state !== 'primary') return [];
+  const carried = parseAccessFile(access, context.layout.version)
+    .filter(isCarried)
+    .map(({ rule }) => rule)
+    .filter((rule) => typeof rule === 'object');
   return [
     ...listPublicPasswordRemovals(server),
     ...listWithdrawals(context, server),
-    ...listRoles(context.spec).flatMap((role) => findRoleChange(context, server, role) ?? []),
+    ...listRoles(context.spec).flatMap((role) => findRoleChange(context, server, role, carried) ?? []),
     ...listHealthRoleChanges(server),
   ];
 }
@@ -70,10 +76,15 @@ function listHealthRoleChanges({ roles, attributes }: PrimaryFacts): readonly Ro
     : [];
 }
 
-function findRoleChange(context: RegionContext, server: PrimaryFacts, wanted: WantedRole): RoleChange | undefined {
+function findRoleChange(
+  context: RegionContext,
+  server: PrimaryFacts,
+  wanted: WantedRole,
+  carried: readonly AccessRule[],
+): RoleChange | undefined {
   const { name: role } = wanted;
   const stored = getOwn(server.roles, role);
-  const password = listPasswordCorrections(context, role, stored ?? '');
+  const password = listPasswordCorrections(context, role, stored ?? '', carried);
   const all = [...password, ...listRightCorrections(context, server, wanted)];
   const sql = all.map((one) => one.sql).join('');
   if (stored === undefined) return { role, says: `role ${role} is missing`, creation: formatCreateRoleSql(role), sql };
@@ -98,18 +109,25 @@ function listRightCorrections(context: RegionContext, server: PrimaryFacts, role
   ];
 }
 
-function listPasswordCorrections(context: RegionContext, role: string, stored: string): readonly Correction[] {
+function listPasswordCorrections(
+  context: RegionContext,
+  role: string,
+  stored: string,
+  carried: readonly AccessRule[],
+): readonly Correction[] {
   const password = getOwn(listRolePasswords(context.spec, context.passwords), role);
   const verifier = getOwn(context.verifiers, role);
   if (password === undefined || verifier === undefined || matchesVerifier(stored, password)) return [];
   const sql = formatAlterRoleSql(role, `PASSWORD '${verifier}'`);
   if (!matchesMd5Verifier(stored, { role, password })) return [{ says: 'different password', sql }];
-  const needsScram = context.adoption === 'adopt' || hasScramRule(context.spec, role);
-  return needsScram ? [{ says: 'the password is stored as md5, and must be SCRAM', sql }] : [];
+  const mustChange = context.adoption === 'adopt' || hasScramRule(context.spec, role, carried);
+  return mustChange ? [{ says: 'the password is stored as md5, and must be SCRAM', sql }] : [];
 }
 
-/** The method scram-sha-256 admits no role with an md5 hash. A group or a pattern may include the role. */
-export function hasScramRule(spec: RegionSpec, role: string): boolean {
-  const mayName = (name: string): boolean => name === role || name === 'all' || /^[+/@]/.test(name);
-  return listRegionRules(spec).some(({ rule }) => rule.method === 'scram-sha-256' && rule.roles.some(mayName));
+/** `carried`: the rules of an old server. */
+export function hasScramRule(spec: RegionSpec, role: string, carried: readonly AccessRule[] = []): boolean {
+  const rules = listRegionRules(spec);
+  const select = (wanted: boolean): readonly AccessRule[] =>
+    rules.filter(({ isLast }) => isLast === wanted).map(({ rule }) => rule);
+  return needsScram(role, { first: select(false), carried, last: select(true) });
 }

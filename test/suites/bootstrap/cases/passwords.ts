@@ -15,7 +15,7 @@ function secretive(text: string): string {
     .replace(/owner: cloudforms, password: \{[^}]*\}/, 'owner: cloudforms, password: { prompt: true }')
     .replace(
       'postgres:\n',
-      'postgres:\n  source: { clone: { address: 10.77.0.11, port: 5440, user: copier, password: { env: COPIER } } }\n',
+      'postgres:\n  source: { clone: { address: 10.77.0.11, port: 5440, user: copier, password: { env: COPIER }, stop: false } }\n',
     );
 }
 

@@ -41,16 +41,12 @@ type Way = Readonly<{
   name: string;
   prepare: string;
   source: (stage: Stage) => string;
-  /** Settings that this way does not take over. */
-  settings?: string;
-  /** A part of a note that bootstrap must print. */
-  note?: string;
 }>;
 
 /** The keys of a running server, with the password in a file beside the region file. */
 function someonesAddress(stage: Stage): string {
   writeFileSync(join(stage.region.folder, 'copier.password'), `${copier}\n`, { mode: 0o600 });
-  return '{ address: 10.77.0.11, port: 5440, user: copier, password: { file: copier.password } }';
+  return '{ address: 10.77.0.11, port: 5440, user: copier, password: { file: copier.password }, stop: false }';
 }
 
 const ways: readonly Way[] = [
@@ -59,7 +55,6 @@ const ways: readonly Way[] = [
     name: 'from a tar',
     prepare: `${otherIcu}; ${stopped}; mv ${old} /var/lib/postgresql/15/data; tar -C /var/lib/postgresql/15 -czf /root/pgbackup.tar.gz data`,
     source: () => 'tar: /root/pgbackup.tar.gz',
-    note: 'SOURCE_COLLATION: database vmdb_production has indexes that were sorted by ICU collation 153.14',
   },
   {
     name: 'from a running server',
@@ -70,12 +65,10 @@ const ways: readonly Way[] = [
     name: 'by pg_dump',
     prepare: `echo 'host all copier 0.0.0.0/0 scram-sha-256' >>${old}/pg_hba.conf; cd /; runuser -u postgres -- psql -qX -p 5440 -c 'ALTER ROLE copier SUPERUSER' -c 'SELECT pg_reload_conf()'`,
     source: (stage) => `dump: ${someonesAddress(stage)}`,
-    settings: '  settings: { work_mem: 7MB }\n',
-    note: '\n    shared_buffers: "128MB"\n',
   },
 ];
 
-function brought({ name, prepare, source, settings = '', note = '' }: Way): RegionCase {
+function brought({ name, prepare, source }: Way): RegionCase {
   return {
     name: `a database brought along ${name} is the region’s, row by row`,
     from: 'bare',
@@ -90,13 +83,17 @@ function brought({ name, prepare, source, settings = '', note = '' }: Way): Regi
       expect(bytes >= gigabyte, `the database has only ${bytes} bytes`);
       await stage.must(first, ['sh', '-euc', prepare]);
       const path = join(stage.region.folder, 'bring.yaml');
-      writeFileSync(
+      writeFileSync(path, stage.region.text.replace('postgres:\n', `postgres:\n  source: { ${source(stage)} }\n`));
+      const made = await stage.on('admin', [
+        stage.cfha,
+        'bootstrap',
         path,
-        stage.region.text.replace('postgres:\n', `postgres:\n  source: { ${source(stage)} }\n${settings}`),
-      );
-      const made = await stage.on('admin', [stage.cfha, 'bootstrap', path]);
+        '--accept',
+        'SOURCE_UNSEEN',
+        '--accept',
+        'SOURCE_DIFFERS',
+      ]);
       expect(made.code === 0, `exit code ${String(made.code)}\n${made.stdout}${made.stderr}`);
-      expect(made.stderr.includes(note), `the note is missing: ${note}\n${made.stderr}`);
       await untilHealthy(stage, 30);
       for (const node of stage.nodes) {
         const after = await sqlOn(stage, node, question);

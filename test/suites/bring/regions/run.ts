@@ -54,9 +54,13 @@ async function bootstrapFromSource(stage: Stage, source: string): Promise<void> 
     .replace('owner: cloudforms', 'owner: root');
   const withSource = withRegionFile(stage, 'bring.yaml', text);
   const startMs = performance.now();
-  const { code, stdout, stderr } = await stage.on('admin', [stage.cfha, 'bootstrap', withSource.region.path], {
-    timeoutMs,
-  });
+  const { code, stdout, stderr } = await stage.on(
+    'admin',
+    [stage.cfha, 'bootstrap', withSource.region.path, '--accept', 'SOURCE_DIFFERS'],
+    {
+      timeoutMs,
+    },
+  );
   expect(code === 0, `bootstrap: exit code ${code}\n${stdout}${stderr}`);
   stage.say(`bootstrap took ${Math.round((performance.now() - startMs) / 1000)} s`);
   await untilHealthy(stage, 180);
@@ -68,7 +72,7 @@ type Way = Readonly<{ name: string; source: string; needsStoppedSource: boolean 
 const ways: readonly Way[] = [
   {
     name: 'dump',
-    source: `dump: { address: 10.77.0.11, port: ${old.port}, user: postgres, password: { file: source.password } }`,
+    source: `dump: { address: 10.77.0.11, port: ${old.port}, user: postgres, password: { file: source.password }, stop: true }`,
     needsStoppedSource: false,
   },
   { name: 'upgrade', source: `upgrade: { data: ${old.data}, programs: ${old.programs} }`, needsStoppedSource: true },

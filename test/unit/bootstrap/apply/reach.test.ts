@@ -242,7 +242,7 @@ describe('a plan', () => {
 describe('a region with a database that is brought along', () => {
   const clone = { address: '10.9.9.9', user: 'copier', password: { file: 'x' } };
   it.each([
-    ['in place', { in_place: true }, 'db1: save the present pg_hba.conf, and adapt the settings'],
+    ['in place', { in_place: true }, 'db1: save the access rules of the source'],
     ['from a tar', { tar: '/root/pg.tar.gz' }, 'db1: unpack /root/pg.tar.gz'],
     ['from a running server', { clone }, 'db1: copy the server at 10.9.9.9'],
     ['from an older server', { dump: clone }, 'db1: copy the databases of 10.9.9.9'],

@@ -1,14 +1,14 @@
 import { describe, expect, it } from '@jest/globals';
-import { parse } from 'yaml';
 import {
   parseDatabases,
   type SourceDatabase,
   type SourceFacts,
 } from '../../../../bootstrap/source/look/source-facts.ts';
 import { listCollationFindings } from '../../../../bootstrap/source/findings/collations.ts';
-import { listSourceSettingNotes, selectSettingsToTest } from '../../../../bootstrap/source/findings/settings.ts';
+import { selectSettingsToTest } from '../../../../bootstrap/source/findings/settings.ts';
 import { listSourceContentFindings } from '../../../../bootstrap/source/findings/source.ts';
 import { aContext, aFile, aSpec } from '../pretend-hosts.ts';
+import { listSettingDifferences } from '../../../../bootstrap/source/comparison/settings.ts';
 
 type Used = SourceDatabase['collations'][number];
 
@@ -26,7 +26,7 @@ function aDatabase(entry: object = {}, used: Partial<Used> = {}, initial?: strin
 }
 
 describe('the collations of a physical copy', () => {
-  const find = (database: SourceDatabase) => listCollationFindings(context, { databases: [database], glibc: '2.36' });
+  const find = (database: SourceDatabase) => listCollationFindings({ databases: [database], glibc: '2.36' });
   const named = (more: object) => ({ entry: { collname: 'x', ...more } });
   const icu = named({ collprovider: 'i', collversion: '153.14' });
   it.each<[string, SourceDatabase, [string, string] | undefined]>([
@@ -54,51 +54,31 @@ describe('the collations of a physical copy', () => {
   ])('%s', (_, database, versions) => {
     expect(find(database)).toMatchObject(versions === undefined ? [] : [{ built: versions[0], present: versions[1] }]);
   });
-
-  it('get a command with quoted names, or one for the whole database if not all indexes are named', () => {
-    const start =
-      "runuser --pty -u postgres -- env 'PGDATABASE=$(id)' /usr/lib/postgresql/15/bin/reindexdb --port=5432";
-    expect(find(aDatabase({ datname: '$(id)' }))).toMatchObject([{ command: `${start} '--index=public."a b"'` }]);
-    expect(find(aDatabase({ datname: '$(id)' }, { total: 31 }))).toMatchObject([
-      { command: start, indexes: 'public."a b" and 30 more' },
-    ]);
-  });
 });
 
 describe('a setting of the source', () => {
-  const unknown = (name: string) => ({ name, error: `unrecognized configuration parameter "${name}"` });
-  const refused = [unknown('checkpoint_segments'), unknown('sql_inheritance'), { name: 'lc_time', error: 'invalid' }];
-  const checks = [{ refused, known: [], missingLibraries: ['repmgr_funcs'] }];
   it.each([
-    ['work_mem', '9MB', 'SOURCE_SETTINGS', '\n    work_mem: "9MB"\n'],
-    ['constructor', 'x', 'SOURCE_SETTINGS', '\n    constructor: "x"\n'],
-    ['checkpoint_segments', '15', 'SOURCE_SETTINGS_REFUSED', 'checkpoint_segments = 15 (replaced by max_wal_size)'],
-    ['sql_inheritance', 'on', 'SOURCE_SETTINGS_REFUSED', 'sql_inheritance = on (removed)'],
-    ['lc_time', 'xx', 'SOURCE_SETTINGS_REFUSED', 'lc_time = xx (invalid)'],
     [
-      'shared_preload_libraries',
-      'a,repmgr_funcs',
-      'SOURCE_SETTINGS_REFUSED',
-      'shared_preload_libraries = a,repmgr_funcs (a library is missing)',
+      'lc_time',
+      'C',
+      ['the setting lc_time is x today, and C in the region: Write a value for lc_time into postgres.settings'],
     ],
-    ['app.jwt_secret', 'hunter2', 'SOURCE_SETTINGS_REFUSED', 'app.jwt_secret (its value is not printed)'],
-    ['app.server', 'host=a password=hunter2', 'SOURCE_SETTINGS_REFUSED', 'app.server (its value is not printed)'],
-    ['log_line_prefix', '\u001b[2J', 'SOURCE_SETTINGS_REFUSED', 'log_line_prefix (its value is not printed)'],
-    ['primary_conninfo', 'password=hunter2', 'SOURCE_SETTINGS_OWNED', 'primary_conninfo (postgres.replication)'],
-    ['ssl_key_file', 'a.key', 'SOURCE_SETTINGS_OWNED', 'ssl_key_file (tls)'],
-    ['wal_level', 'minimal', 'SOURCE_SETTINGS_OWNED', 'wal_level = minimal (cfha’s default is replica)'],
-  ])('%s = %j is in %s', (name, value, code, settings) => {
-    expect(listSourceSettingNotes(context, { [name]: value }, checks)).toMatchObject([{ code, settings }]);
-  });
-
-  it('is left out if the region file has it, or if cfha has the same value', () => {
-    expect(listSourceSettingNotes(context, { shared_buffers: '128MB', wal_level: 'replica' }, checks)).toEqual([]);
-  });
-
-  it('keeps its value when it is pasted', () => {
-    const settings = { fsync: 'on', log_line_prefix: `%t: "%u" #\\ '`, unix_socket_permissions: '0770' };
-    const [note] = listSourceSettingNotes(context, settings, []);
-    expect(parse(`settings:${note?.code === 'SOURCE_SETTINGS' ? note.settings : ''}`)).toEqual({ settings });
+    [
+      'sql_inheritance',
+      null,
+      ['the setting sql_inheritance is x today, and does not exist in the region: Check that no application needs it'],
+    ],
+    ['checkpoint_segments', null, [expect.stringMatching(/Write a value for max_wal_size/)]],
+    ['shared_buffers', '1GB', []],
+    ['wal_sender_timeout', '15s', []],
+    ['archive_command', '', []],
+  ])('%s becomes %j', (name, after, wanted) => {
+    const found = listSettingDifferences(
+      context,
+      [{ name, before: 'x', after, restart: false }],
+      new Map([[name, 'x']]),
+    );
+    expect(found.map(({ says, remedy }) => `${says}: ${remedy}`)).toEqual(wanted);
   });
 
   it('reaches a command line only if it is no secret and postgres.settings allows it', () => {
@@ -118,10 +98,15 @@ describe('the content of a source', () => {
   };
   const complete = { missingExtensions: [], locales: ['C', 'en_US.utf8'] };
   it.each([
-    [{ dump: server }, ['SOURCE_SETTINGS']],
-    [{ upgrade: { data: '/srv/old' } }, ['SOURCE_SETTINGS', 'SOURCE_COLLATION']],
-    [{ clone: server }, ['SOURCE_COLLATION']],
-  ])('%j gets the notes %j', (way, codes) => {
+    [{ dump: server }, ['MOVE_REFUSED']],
+    [{ dump: { ...server, stop: false } }, []],
+    // Its user is not known to be a superuser.
+    [{ dump: { ...server, stop: true } }, ['MOVE_REFUSED']],
+    [{ upgrade: { data: '/srv/old' } }, ['SOURCE_COLLATION']],
+    [{ clone: server }, ['MOVE_REFUSED', 'SOURCE_COLLATION']],
+    [{ clone: { ...server, follow: true } }, ['SOURCE_COLLATION']],
+    [{ dump_file: '/srv/file' }, ['SOURCE_UNSEEN', 'SOURCE_COLLATION']],
+  ])('%j gets the findings %j', (way, codes) => {
     const found = listSourceContentFindings(contextWith({ source: way }), {
       source,
       offers: { db1: complete },

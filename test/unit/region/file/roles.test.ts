@@ -132,11 +132,19 @@ describe('the SQL of roles and databases', () => {
   });
 
   it('leaves the SCRAM verifier of an application in a cutover, because a pooler has copied it', () => {
-    const { roles: commands } = listCopyStages({ ...aContext(spec), move: 'cutover' });
+    const clone = {
+      address: '10.77.0.50',
+      port: 5432,
+      user: 'postgres',
+      password: { file: 'old' },
+      follow: true,
+    } as const;
+    const moved = { ...spec, postgres: { ...spec.postgres, source: { clone } } };
+    const { roles: commands } = listCopyStages({ ...aContext(moved), move: 'cutover' });
     const sql = commands.map(({ input }) => input ?? '').join('');
     expect(sql).toMatch(/^ALTER ROLE "replicator" PASSWORD/m);
     expect(sql).toMatch(
-      /IF NOT EXISTS .*'cloudforms' AND rolpassword LIKE 'SCRAM.* THEN\n +ALTER ROLE "cloudforms" PASS/,
+      /IF NOT EXISTS .*'cloudforms'\s+AND \(rolpassword LIKE 'SCRAM.* THEN\n +ALTER ROLE "cloudforms" PASS/,
     );
   });
 

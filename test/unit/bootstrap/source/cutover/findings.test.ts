@@ -4,8 +4,6 @@ import type { MoveStage } from '../../../../../bootstrap/context.ts';
 import { listMoveFindings } from '../../../../../bootstrap/source/cutover/findings.ts';
 import { listMoveGoals } from '../../../../../bootstrap/source/cutover/plan.ts';
 import type { Facts, HostFacts } from '../../../../../bootstrap/look/facts.ts';
-import type { SourcePlacement } from '../../../../../bootstrap/source/look/placement-facts.ts';
-import { listPlacementFindings } from '../../../../../bootstrap/source/findings/placement.ts';
 import { standbyLimitDefaults } from '../../../../../lib/postgres/settings/standby-limits.ts';
 import type { OldServer, OldServerState } from '../../../../../node/follower/old-server.ts';
 import type { FollowerRecord } from '../../../../../node/follower/record.ts';
@@ -27,6 +25,8 @@ const slot = (node: string, changes: Partial<OldServer['slots'][number]> = {}) =
 });
 const primary: OldServer = {
   isStandby: false,
+  position: '0/50000A0',
+  patroni: null,
   isSuperuser: true,
   hasServiceRole: true,
   limitsSlots: true,
@@ -59,7 +59,7 @@ function factsOf(oldServer: OldServerState, first: FollowerRecord, state = 'abse
   return {
     hosts: { db1: { data: { state } } as HostFacts, db2: { data: { state: 'absent' } } as HostFacts },
     followers: new Map([
-      ['db1', { ...follower, record: first, oldServer }],
+      ['db1', { ...follower, record: first, oldServer, endPosition: '0/50000A0' }],
       ['db2', { ...follower, record: following }],
     ]),
   };
@@ -73,9 +73,9 @@ const say = (move: MoveStage, facts: Facts): string =>
 describe('a cutover', () => {
   it.each([
     ['all nodes stream', factsOf(primary, following)],
-    ['an earlier run has stopped the old server', factsOf(down, stopped)],
+    ['Patroni is paused', factsOf({ ...primary, patroni: { isPaused: true, ignoredSlots: [] } }, following)],
     ['the stopped server has come back as a standby', factsOf({ ...primary, isStandby: true }, complete)],
-    ['the first node has its data', factsOf(down, complete, 'ours')],
+    ['the first node has its data too', factsOf({ ...primary, isStandby: true }, complete, 'ours')],
   ])('continues if %s', (_, facts) => expect(say('cutover', facts)).toBe(''));
 
   it.each([
@@ -84,8 +84,15 @@ describe('a cutover', () => {
     [/SOURCE_UNUSABLE.*superuser/, factsOf({ ...primary, isSuperuser: false }, following)],
     [/MOVE_REFUSED.*db2 does not stream/, factsOf(withSecond({ isStreaming: false }), following)],
     [/MOVE_REFUSED.*behind/, factsOf(withSecond({ lagBytes: 2 ** 30 }), following)],
-    [/MOVE_REFUSED.*is a primary again/, factsOf(primary, complete)],
-    [/MOVE_REFUSED.*accepts writes/, factsOf(primary, complete, 'ours')],
+    [/MOVE_REFUSED.*has been a primary since/, factsOf(primary, complete)],
+    [/MOVE_REFUSED.*has been a primary since/, factsOf(primary, complete, 'ours')],
+    [
+      /MOVE_REFUSED.*has been a primary since/,
+      factsOf({ ...primary, isStandby: true, position: '0/6000000' }, complete),
+    ],
+    [/SOURCE_UNSEEN/, factsOf(down, stopped)],
+    [/SOURCE_UNSEEN/, factsOf(down, complete, 'ours')],
+    [/MOVE_REFUSED.*Patroni/, factsOf({ ...primary, patroni: { isPaused: false, ignoredSlots: [] } }, following)],
     [/SOURCE_UNUSABLE.*not read/, { hosts: {}, followers: new Map() }],
     [/SOURCE_HAS_STANDBYS.*: 10.0.0.9$/, factsOf({ ...primary, standbys: ['cfha_dc1_db1', '10.0.0.9'] }, following)],
   ])('is refused with %s', (pattern, facts) => expect(say('cutover', facts)).toMatch(pattern));
@@ -97,22 +104,10 @@ describe('a cutover', () => {
     expect(ids.filter((id) => wanted.includes(id))).toEqual(wanted);
   });
 
-  it('does not name its own slots among those that stay behind', () => {
-    const losable = ['cfha_dc1_db1', 'reports'].map((name) => ({ kind: 'slot', name }));
-    const placement = {
-      losable,
-      remarks: [],
-      obstacles: [],
-      tablespaces: [],
-      logins: [],
-    } as unknown as SourcePlacement;
-    expect(listPlacementFindings(context, { source: placement, places: {} })).toMatchObject([{ names: 'reports' }]);
-  });
-
   it('stops the old server again if that is a primary again', () => {
     const goal = listMoveGoals({ ...context, move: 'cutover' }).find(({ id }) => id === 'move/stopped');
     expect([goal?.lacks(factsOf(primary, stopped)), goal?.lacks(factsOf(down, stopped))]).toEqual([
-      ['10.77.0.50 is the primary'],
+      ['10.77.0.50 runs'],
       [],
     ]);
   });
@@ -123,12 +118,25 @@ describe.each(['abort', 'follow'] as const)('%s, which may delete a copy,', (mov
     ['is down', factsOf(down, following)],
     ['was stopped by a cutover', factsOf(down, stopped)],
     ['is a standby', factsOf({ ...primary, isStandby: true }, stopped)],
-    ['is a primary again, but the region has taken over', factsOf(primary, complete, 'ours')],
   ])('is refused if the old server %s', (_, facts) =>
     expect(say(move, facts)).toMatch(/^(MOVE_REFUSED|SOURCE_UNUSABLE)/),
   );
 
   it('is allowed while the old server is the primary', () => expect(say(move, factsOf(primary, following))).toBe(''));
+});
+
+it('after going back, only the abort is allowed', () => {
+  const facts = factsOf(primary, complete, 'ours');
+  expect([say('abort', facts), say('follow', facts)]).toEqual(['', expect.stringMatching(/^MOVE_REFUSED/)]);
+});
+
+it.each([
+  [[], /^MOVE_REFUSED.*would drop the slots/],
+  [['cfha_dc1_db1', 'cfha_dc1_db2'], /^$/],
+])('the nodes follow a running Patroni only if it ignores their slots: %j', (ignoredSlots, pattern) => {
+  expect(say('follow', factsOf({ ...primary, patroni: { isPaused: false, ignoredSlots } }, following))).toMatch(
+    pattern,
+  );
 });
 
 it('the nodes do not follow a server that would keep their WAL without a limit', () => {
