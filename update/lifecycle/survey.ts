@@ -84,7 +84,7 @@ export async function surveyRegion(region: ReachedRegion): Promise<Survey> {
   return { ...newest, view: { ...view, quorate: newest.isLive && view.quorate } };
 }
 
-export const listPrimitives = ({ cib }: Survey): readonly Primitive[] =>
+export const listPrimitives = ({ cib }: NodeCib): readonly Primitive[] =>
   descendants(cib.resources, 'primitive').map(readPrimitive);
 
 /** Like `surveyRegion`, and throws for a region that the three commands cannot handle. */

@@ -6,15 +6,44 @@ import { withdrawAccessArgv } from '../../../region/repository/repository.ts';
 import { jobSettingsFile } from '../../../lib/jobs/settings.ts';
 import { monitoringFile, statusStateDirectory } from '../../../lib/pacemaker/status-record.ts';
 import { poolersFile } from '../../../lib/postgres/client/pooler.ts';
-import { findPackaging } from '../../../lib/postgres/packagings.ts';
+import { findPackaging, listPackagings } from '../../../lib/postgres/packagings.ts';
 import { callOn, runAsPostgres, runOn } from '../../region.ts';
 import type { AddResult, ReachedRegion } from '../plan.ts';
 import { callOnAll, runOnAll } from '../survey.ts';
 import { removeClusterCall, removeFilesCall, removeProgramsCall } from './node-cleanup.ts';
+import { endPositionFile } from '../../../node/follower/record.ts';
 
 export async function removeCluster(region: ReachedRegion): Promise<void> {
   await runOnAll(region, ['systemctl', 'stop', 'pacemaker']);
   await callOnAll(region, removeClusterCall, {});
+}
+
+async function removeRootFiles(region: ReachedRegion): Promise<void> {
+  const secrets = listFenceDevices(region.spec).flatMap(listFenceSecretPaths);
+  const files = [
+    firewallScriptPath,
+    adoptionFolder,
+    jobSettingsFile,
+    monitoringFile,
+    poolersFile,
+    endPositionFile,
+    ...secrets,
+  ];
+  await callOnAll(region, removeFilesCall, { files });
+}
+
+/** For a cluster that has never run PostgreSQL. */
+export async function removeUnusedCfha(region: ReachedRegion, addResult: AddResult): Promise<void> {
+  await removeRootFiles(region);
+  const secrets = listPackagings('').flatMap(({ home }) => [
+    `${home}/.cfha/replication.pgpass`,
+    `${home}/.cfha/server.pem`,
+  ]);
+  for (const node of region.present) {
+    await runAsPostgres(region, node, ['rm', '-f', '--', ...secrets]);
+    const left = await callOn(region, node, removeProgramsCall, { kept: [routesUnitPath, '/var/log/cfha'] });
+    addResult(`Left on ${node}: ${['the packages of Pacemaker, Corosync and pcs', ...left].join(', ')}.`);
+  }
 }
 
 export async function removeCfha(region: ReachedRegion, removal: Removal, addResult: AddResult): Promise<void> {
@@ -22,9 +51,7 @@ export async function removeCfha(region: ReachedRegion, removal: Removal, addRes
   const own = `${findPackaging(removal.bindir, removal.version).home}/.cfha`;
   const standbys = region.present.filter((node) => node !== primary);
   const passwords = [`${own}/replication.pgpass`, `${agentFolder}/recovery.conf`];
-  const secrets = listFenceDevices(region.spec).flatMap(listFenceSecretPaths);
-  const files = [firewallScriptPath, adoptionFolder, jobSettingsFile, monitoringFile, poolersFile, ...secrets];
-  await callOnAll(region, removeFilesCall, { files });
+  await removeRootFiles(region);
   await runAsPostgres(region, primary, ['rm', '-f', '--', ...passwords]);
   // A standby's certificate is valid for the clients' address too.
   for (const node of standbys) await runAsPostgres(region, node, ['rm', '-f', '--', ...passwords, `${own}/server.pem`]);

@@ -5,8 +5,15 @@ import { hasFollower } from '../../../node/follower/presence.ts';
 import { readProcedure } from '../../procedure.ts';
 import { failIf, type Planner, type ReachedRegion, type Step, type StepPlan } from '../plan.ts';
 import { planShutdown } from '../stop.ts';
-import { callOnAll, describeSilence, findNewestCib, readRemoval, surveySupportedRegion } from '../survey.ts';
-import { removeCfha, removeCluster } from './cleanup.ts';
+import {
+  callOnAll,
+  describeSilence,
+  findNewestCib,
+  readRemoval,
+  surveySupportedRegion,
+  listPrimitives,
+} from '../survey.ts';
+import { removeCfha, removeCluster, removeUnusedCfha } from './cleanup.ts';
 import { describeRemoval } from './description.ts';
 import { provePlainServer } from './proof.ts';
 import { detachSettings } from './settings.ts';
@@ -27,8 +34,9 @@ export async function planRemoval(region: ReachedRegion, confirm: string | undef
     await hasFollower(region.hosts, region.present),
     'the nodes follow the old server, which keeps WAL for them. First give the move up: cfha cutover REGION.yaml --abort',
   );
-  if ((await findNewestCib(region)) === undefined)
-    return { nothing: `there is no cluster on ${region.present.join(', ')}` };
+  const cib = await findNewestCib(region);
+  if (cib === undefined) return { nothing: `there is no cluster on ${region.present.join(', ')}` };
+  if (listPrimitives(cib).every(({ agent }) => agent.startsWith('stonith:'))) return planEmptyRemoval(region);
   const survey = await surveySupportedRegion(region);
   failIf(
     (await readProcedure(region)) !== undefined,
@@ -36,6 +44,22 @@ export async function planRemoval(region: ReachedRegion, confirm: string | undef
   );
   const shutdown = await planShutdown(region, survey);
   return buildPlan(region, await describeRemoval(region, survey, shutdown.server), shutdown);
+}
+
+/** After `cfha bootstrap --prepare`, or a move that was given up, the cluster has only its fence devices. */
+function planEmptyRemoval(region: ReachedRegion): StepPlan {
+  return {
+    summary: `remove the region ${region.spec.region}, which has no database`,
+    steps: [
+      { says: 'remove the cluster, and cfha’s services, timers and firewall rules', run: () => removeCluster(region) },
+      {
+        says: 'remove cfha’s passwords, settings and programs',
+        run: (addResult) => removeUnusedCfha(region, addResult),
+      },
+    ],
+    wait: 'not at all',
+    warnings: [],
+  };
 }
 
 function buildPlan(region: ReachedRegion, removal: Removal, shutdown: Pick<StepPlan, 'steps' | 'warnings'>): StepPlan {
