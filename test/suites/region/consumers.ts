@@ -1,5 +1,6 @@
 // Consumers of changes miss nothing in planned work. After a failover they continue, or the status names them.
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import { ensureInstallation, type MajorVersion } from '../../harness/postgres/installations.ts';
 import { installVersion } from '../../harness/postgres/node-installation.ts';
 import { startConsumers, type Consumers } from '../../harness/region/consumers.ts';
@@ -11,6 +12,8 @@ import { waitUntil } from '../../harness/waiting.ts';
 
 type Scene = Readonly<{ stage: Stage; consumers: Consumers }>;
 
+const fileName = 'consumers.yaml';
+
 async function buildRegion(bare: Stage, major: MajorVersion): Promise<Consumers> {
   if (major !== 15) await installVersion(bare, major);
   const { file, secret } = bare.region.passwords.cloudforms;
@@ -19,7 +22,7 @@ async function buildRegion(bare: Stage, major: MajorVersion): Promise<Consumers>
   roles: [{ name: cdc, replication: true, password: { file: ${file} } }]
   access: [{ database: [vmdb_production, replication], role: cdc, address: 10.77.0.0/24 }]
   clients:`;
-  await expectBootstrap(withRegionFile(bare, 'consumers.yaml', bare.region.text.replace('  clients:', keys)), 0);
+  await expectBootstrap(withRegionFile(bare, fileName, bare.region.text.replace('  clients:', keys)), 0);
   await sqlOn(bare, await findPrimary(bare), 'grant create on schema public to cdc');
   const login = `host=${vipAddress} user=cdc password=${secret} dbname=vmdb_production`;
   return startConsumers({ testbed: bare.testbed, programs: await ensureInstallation(major), login });
@@ -85,6 +88,13 @@ async function restartAndStop(scene: Scene): Promise<void> {
   }
 }
 
+async function update(scene: Scene): Promise<void> {
+  const { stage } = scene;
+  const argv = [stage.cfha, 'update', join(stage.region.folder, fileName), '--reboot', '--switch-back', '--yes'];
+  stage.say(await stage.must('admin', argv, { timeoutMs: 1_200_000 }));
+  await expectNothingMissed(scene);
+}
+
 /** Only the agent finds this obstacle, because --force turns the command's checks off. */
 async function cancelSwitchover(scene: Scene): Promise<void> {
   const { stage } = scene;
@@ -146,10 +156,11 @@ async function play(stage: Stage, major: MajorVersion): Promise<void> {
   await switchOver(scene);
   await restartAndStop(scene);
   if (major === 15) await cancelSwitchover(scene);
+  if (major === 15) await update(scene);
   await (major < 17 ? reportFailover(scene) : surviveFailover(scene));
 }
 
-export const consumerCases: readonly RegionCase[] = ([13, 15, 17] as const).map((major) => ({
+export const consumerCases: readonly RegionCase[] = ([13, 15, 17, 18] as const).map((major) => ({
   name: `consumers of PostgreSQL ${major} miss nothing in planned work`,
   from: 'bare',
   mode: 'sync',
