@@ -80,7 +80,8 @@ async function proposeConfirmation(copies: Copies, by: string): Promise<Proposal
       if (confirmed.length > 0) for (const name of names) await store(confirmed, name, copies);
       for (const { host, deletion } of slots)
         await runChecked((command) => copies.run(host, command), deletion, { timeoutMs: 60_000 });
-      const says = 'The loss is confirmed. cfha status stops showing it within seconds; cfha history keeps it.';
+      const kept = open.length === 0 ? '' : '; cfha history keeps it';
+      const says = `The loss is confirmed. cfha status stops showing it within seconds${kept}.`;
       report('end', { code: 0, says: [says] }, says);
       return 0;
     },
