@@ -6,6 +6,7 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { formatErrorMessage } from '../../lib/host/system-error.ts';
 import { openSession, translateSslMode, type Session } from '../../lib/postgres/client/session.ts';
 import { standbyLimitNames } from '../../lib/postgres/settings/standby-limits.ts';
+import { recordOf } from '../../lib/record-schema.ts';
 import { sourceAddressSchema } from './record.ts';
 
 export const loginSchema = sourceAddressSchema.extend({ password: z.string() });
@@ -35,8 +36,8 @@ const oldServerSchema = z.object({
   ),
   /** The physical standbys, each by its slot or else by its address. */
   standbys: z.array(name),
-  /** Null unless Patroni is connected. */
-  patroni: z.object({ isPaused: z.boolean(), ignoredSlots: z.array(z.string().regex(/^\w+$/)) }).nullable(),
+  /** Null unless Patroni is connected. `ignoredSlots`: its `ignore_slots`, each of which may match several slots. */
+  patroni: z.object({ isPaused: z.boolean(), ignoredSlots: z.array(recordOf(name)) }).nullable(),
 });
 
 export const oldServerStateSchema = z.union([oldServerSchema, z.object({ problem: z.string() })]);
@@ -61,8 +62,8 @@ SELECT json_build_object(
     WHERE state IN ('catchup', 'streaming') AND slot_type IS DISTINCT FROM 'logical' AND replay_lsn IS NOT NULL))::text AS state`;
 
 // Patroni keeps a copy of the cluster's configuration in the data directory (save_cache in patroni/config.py).
-const patroniSql = `SELECT json_build_object('isPaused', coalesce(config->>'pause' = 'true', false), 'ignoredSlots',
-  ARRAY(SELECT slot->>'name' FROM jsonb_array_elements(nullif(config->'ignore_slots', 'null')) slot WHERE slot->>'name' ~ '^[a-z0-9_]+$'))::text AS state
+const patroniSql = `SELECT json_build_object('isPaused', coalesce(config->>'pause' = 'true', false),
+  'ignoredSlots', coalesce(nullif(config->'ignore_slots', 'null'), '[]'))::text AS state
 FROM (SELECT pg_read_file('patroni.dynamic.json', 0, 1048576, true)::jsonb AS config) file
 WHERE EXISTS (SELECT FROM pg_stat_activity WHERE application_name ~ '^Patroni')`;
 

@@ -44,17 +44,23 @@ function listEarlyFindings(context: RegionContext, facts: Facts, old: OldServer)
   const unlimited: Message[] = old.limitsSlots
     ? []
     : [{ code: 'SOURCE_SLOTS_UNLIMITED', address: getLogin(context).address }];
-  const { patroni } = old;
-  if (patroni === null || patroni.isPaused || slots.every((slot) => patroni.ignoredSlots.includes(slot)))
-    return unlimited;
-  const ignored = [...new Set([...patroni.ignoredSlots, ...slots])].map((name) => `{name: ${name}}`).join(', ');
-  return [
-    ...unlimited,
-    ...refuse(
-      'Patroni manages the old server, and would drop the slots of the nodes',
-      `Run \`patronictl edit-config --force --set ${quoted(`ignore_slots=[${ignored}]`)}\`, and wait until Patroni has read that`,
-    ),
-  ];
+  return [...unlimited, ...listPatroniSlotFindings(old, slots)];
+}
+
+/** An unpaused Patroni drops each idle slot that it does not know. The advice keeps the entries that it has. */
+function listPatroniSlotFindings({ patroni }: OldServer, slots: readonly string[]): Message[] {
+  if (patroni === null || patroni.isPaused) return [];
+  const isIgnored = (slot: string): boolean =>
+    patroni.ignoredSlots.some(
+      ({ name = slot, type = 'physical', ...others }) => name === slot && type === 'physical' && Object.keys(others).length === 0,
+    );
+  const missing = slots.filter((slot) => !isIgnored(slot)).map((name) => ({ name }));
+  if (missing.length === 0) return [];
+  const setting = quoted(`ignore_slots=${JSON.stringify([...patroni.ignoredSlots, ...missing])}`);
+  return refuse(
+    'Patroni manages the old server, and would drop the slots of the nodes',
+    `Run \`patronictl edit-config --force --set ${setting}\`, and wait until Patroni has read that`,
+  );
 }
 
 /** From here on the copies may be the only complete data, so only the cutover may continue. */

@@ -60,7 +60,7 @@ export async function superviseByPatroni(old: OldServer, launch: Launch): Promis
     etcd,
   ]);
   const login = { username: 'postgres', password: stage.region.passwords.cloudforms.secret };
-  const ownSlots = [{ name: 'changes' }, { name: 'archiver' }, { name: 'forgotten' }];
+  const ownSlots = [{ type: 'logical' }, { name: 'archiver' }, { name: 'forgotten' }];
   const configuration = {
     scope: 'old',
     name: 'old1',

@@ -132,11 +132,19 @@ it('after going back, only the abort is allowed', () => {
 
 it.each([
   [[], /^MOVE_REFUSED.*would drop the slots/],
-  [['cfha_dc1_db1', 'cfha_dc1_db2'], /^$/],
+  [[{ name: 'cfha_dc1_db1' }, { name: 'cfha_dc1_db2' }], /^$/],
+  [[{ type: 'physical' }], /^$/],
 ])('the nodes follow a running Patroni only if it ignores their slots: %j', (ignoredSlots, pattern) => {
   expect(say('follow', factsOf({ ...primary, patroni: { isPaused: false, ignoredSlots } }, following))).toMatch(
     pattern,
   );
+});
+
+it('the advice for Patroni keeps the slots that it ignores already', () => {
+  const facts = factsOf({ ...primary, patroni: { isPaused: false, ignoredSlots: [{ type: 'logical' }] } }, following);
+  expect(listMoveFindings({ ...context, move: 'follow' }, facts).map((one) => formatMessage(one).todo)).toEqual([
+    expect.stringContaining('[{"type":"logical"},{"name":"cfha_dc1_db1"},{"name":"cfha_dc1_db2"}]'),
+  ]);
 });
 
 it('the nodes do not follow a server that would keep their WAL without a limit', () => {
