@@ -26,6 +26,9 @@ export const carriedFolder = 'cfha-old-server';
 
 const locateSaved = (data: string, name: string): string => `${data}/${carriedFolder}/${name}`;
 
+/** Tells the rules of this move from those that an earlier one has left in the same directory. */
+export const locateUnfinished = (data: string): string => locateSaved(data, 'unfinished');
+
 /** Returns undefined if the old server's rules could not be read. */
 export function readSavedLines(data: string, name: 'pg_hba.conf' | 'pg_ident.conf'): readonly string[] | undefined {
   return isPresent(locateSaved(data, name)) ? readLines(locateSaved(data, name)) : undefined;
@@ -94,7 +97,7 @@ export const saveOldAccessCall = defineNodeCall({
     const isSecondRegion = origin.kind === 'server' && origin.staysInUse && isPresent(`${data}/cfha.conf`);
     if (origin.kind === 'backup' || isSecondRegion) return saveRulesOfRegion(data, version);
     // An interrupted run has replaced the original files.
-    if (origin.kind === 'in place' && readSavedLines(data, 'pg_hba.conf') !== undefined) return;
+    if (origin.kind === 'in place' && isPresent(locateUnfinished(data))) return;
     const access = await readOldAccess(await locate(request));
     removeTree(`${data}/${carriedFolder}`);
     makePrivateDirectory(`${data}/${carriedFolder}`);
@@ -102,6 +105,7 @@ export const saveOldAccessCall = defineNodeCall({
     for (const [name, text] of access.files) writePrivateFile(locateSaved(data, name), [text]);
     writePrivateFile(locateSaved(data, 'pg_ident.conf'), access.maps);
     writePrivateFile(locateSaved(data, 'pg_hba.conf'), access.rules);
+    if (origin.kind === 'in place') createMark(locateUnfinished(data));
   },
 });
 

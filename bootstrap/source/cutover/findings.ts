@@ -52,7 +52,8 @@ function listPatroniSlotFindings({ patroni }: OldServer, slots: readonly string[
   if (patroni === null || patroni.isPaused) return [];
   const isIgnored = (slot: string): boolean =>
     patroni.ignoredSlots.some(
-      ({ name = slot, type = 'physical', ...others }) => name === slot && type === 'physical' && Object.keys(others).length === 0,
+      ({ name = slot, type = 'physical', ...others }) =>
+        name === slot && type === 'physical' && Object.keys(others).length === 0,
     );
   const missing = slots.filter((slot) => !isIgnored(slot)).map((name) => ({ name }));
   if (missing.length === 0) return [];

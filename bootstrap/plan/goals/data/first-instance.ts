@@ -1,5 +1,6 @@
 // The goal that the first node has a PostgreSQL instance. The instance is created by initdb, or comes from
 // `postgres.source`.
+import { locateUnfinished } from '../../../source/access/carry.ts';
 import { buildGoalCall } from '../../../../lib/host/node-calls/call.ts';
 import type { RegionContext } from '../../../context.ts';
 import { buildSettingsEdit, serviceUser } from '../../../files/data-directory.ts';
@@ -127,6 +128,11 @@ function listInPlaceTakeoverCommands(context: RegionContext): Command[] {
     buildAccessCommand(context, data),
     ...listDatabaseCommands(context, data),
     ...mark.map((file) => writeFileCommand(first.name, file)),
+    buildFirstNodeCommand(
+      context,
+      'mark the saved access rules as used',
+      asServiceUserArgv('rm', '-f', '--', locateUnfinished(data)),
+    ),
   ];
 }
 
