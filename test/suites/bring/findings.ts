@@ -119,3 +119,14 @@ export async function findCollationsOfCopy(given: Move, prepare: (move: Move) =>
   );
   await expectRebuilt(move, await prepare(move));
 }
+
+export async function refuseMisplacedRows(given: Move): Promise<void> {
+  const move = await fromVersion(given, 17);
+  await sortDifferently(move);
+  const partitioned = `CREATE TABLE names (name text) PARTITION BY RANGE (name);
+    CREATE TABLE capitals PARTITION OF names FOR VALUES FROM (MINVALUE) TO ('a');
+    INSERT INTO names VALUES ('Zoe')`;
+  await ask(move.from, "it's sorted", partitioned);
+  const failure = await bring(move, await preparations.clone(move)).then(() => 'the move has succeeded', String);
+  expectEqual(/rows of public.capitals in it's sorted belong into another partition/.test(failure), true, failure);
+}

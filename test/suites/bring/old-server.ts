@@ -3,8 +3,8 @@ import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs
 import { join } from 'node:path';
 import pg from 'pg';
 import type { Command } from '../../../bootstrap/plan/goal.ts';
-import { bring, expectEqual, startRegion, type Source } from '../../harness/bootstrap/goals.ts';
-import { asClient, contextOf, drift } from '../../harness/bootstrap/server.ts';
+import { bring, expectEqual, startRegion, expectMessages, listDifferences, type Source } from '../../harness/bootstrap/goals.ts';
+import { asClient, contextOf, drift, describeMessage } from '../../harness/bootstrap/server.ts';
 import {
   ask,
   createSource,
@@ -101,4 +101,32 @@ export async function carryLoginsByDump(move: Move): Promise<void> {
     readFileSync(join(move.to.root, 'main/pg_hba.conf'), 'utf8').includes('md5 # from the old server'),
     'the rule has no mark',
   );
+}
+
+const untidySql = `CREATE UNLOGGED TABLE carts AS SELECT 1 AS n;
+SELECT pg_create_physical_replication_slot('barman', true);
+CREATE FUNCTION own() RETURNS void LANGUAGE C AS '$libdir/pg_trgm', 'set_limit';
+UPDATE pg_proc SET probin = '$libdir/only_there' WHERE proname = 'own';
+CREATE TEXT SEARCH DICTIONARY jargon (TEMPLATE = simple, STOPWORDS = english);
+UPDATE pg_ts_dict SET dictinitoption = $$stopwords = 'only_there'$$ WHERE dictname = 'jargon';
+ALTER ROLE reader PASSWORD 'r'`;
+
+/** The last two differences show only in the copy. The old server must still run then. */
+export async function nameWhatCannotMove(given: Move): Promise<void> {
+  const move = await fromVersion(given, 17);
+  await createSource(move);
+  const rules = 'host replication mover 127.0.0.1/32 scram-sha-256\nhost all all nowhere.invalid md5\n';
+  appendFileSync(join(oldData(move), 'pg_hba.conf'), rules);
+  await ask(move.from, 'vmdb_production', `${untidySql}; SELECT pg_reload_conf()`);
+  const source = describeSource(move, 'clone');
+  const before = (await listDifferences(move, { source })).map(describeMessage);
+  expectMessages(before, [
+    'SOURCE_DIFFERS: the database vmdb_production belongs to root today, and to cloudforms in the region…',
+    'SOURCE_DIFFERS: the rule "host all all nowhere.invalid md5" has a name that a node cannot resolve…',
+    'SOURCE_DIFFERS: a region keeps no rows of unlogged tables…ALTER TABLE public.carts SET LOGGED…',
+    'SOURCE_DIFFERS: the region does not get the replication slot barman…',
+  ]);
+  const accepted = before.flatMap((one) => /--accept (\S+)/.exec(one)?.[1] ?? []);
+  const late = /differ from the old server.n[^\\]*dictionary public.jargon[^]*library .libdir.only_there/;
+  await expectFailure(move, bring(move, source, undefined, accepted), late);
 }

@@ -20,13 +20,13 @@ import type { Case } from '../../harness/suite/case.ts';
 import type { Level } from '../../harness/suite/entry.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
-import { findCollationsOfCopy, findCollationsOfUpgrade, findMissingParts, physicalCopies } from './findings.ts';
+import { findCollationsOfCopy, findCollationsOfUpgrade, findMissingParts, physicalCopies, refuseMisplacedRows } from './findings.ts';
 import { interrupt, interruptAfterEachCommand } from './interruptions.ts';
 import { bringLargeDatabase } from './large.ts';
 import { byDumpOfOldServer, byFileOfOldProgram, byUpgradeOfOldData } from './old-versions.ts';
 import { awkwardMoves } from './awkward-paths.ts';
 import { moveOddServers } from './oddities.ts';
-import { carryLoginsByDump, stopOldServer } from './old-server.ts';
+import { carryLoginsByDump, nameWhatCannotMove, stopOldServer } from './old-server.ts';
 
 async function byDump(move: Move): Promise<void> {
   await createSource(move);
@@ -119,6 +119,8 @@ await runSuite<BringCase>({
         stopOldServer(move, way),
       ),
     ),
+    bringCase('what cannot move is named, and an id accepts only its own difference', 'full', nameWhatCannotMove),
+    bringCase('clone: rows that would be in the wrong partition end the move', 'full', refuseMisplacedRows),
     bringCase('dump: rules, md5 hashes and settings of 13 work in 17', 'full', carryLoginsByDump),
     bringCase('upgrade: indexes of another glibc are rebuilt if their order differs', 'full', findCollationsOfUpgrade),
     ...awkwardMoves.map(({ way, play }) => bringCase(`${way}: awkward paths stay whole`, 'full', play)),

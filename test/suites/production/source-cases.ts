@@ -86,12 +86,13 @@ async function byDump(stage: Stage): Promise<void> {
     /read_only = on for: .*all roles in shop/,
     /tablespaces in other directories: .*late comer is now .*late comer\/region-dc1[,.]/,
     ...has('subscriptions', /not get the positions of these subscriptions: .*branch_1 in shop/),
-    ...has('limits', /not get the source’s values of these settings: .*TimeZone/),
   ]);
   await move.expectRegion(content, notInDumps);
   await expectContent(from, content);
-  const preloaded = "current_setting('shared_preload_libraries')";
-  expectEqual(await readValue(move.region, preloaded), await readValue(from, preloaded), 'the preloaded libraries');
+  for (const name of ['shared_preload_libraries', 'timezone']) {
+    const setting = `current_setting('${name}')`;
+    expectEqual(await readValue(move.region, setting), await readValue(from, setting), name);
+  }
 }
 
 const oddObjects = `
