@@ -3,7 +3,14 @@ import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs
 import { join } from 'node:path';
 import pg from 'pg';
 import type { Command } from '../../../bootstrap/plan/goal.ts';
-import { bring, expectEqual, startRegion, expectMessages, listDifferences, type Source } from '../../harness/bootstrap/goals.ts';
+import {
+  bring,
+  expectEqual,
+  startRegion,
+  expectMessages,
+  listDifferences,
+  type Source,
+} from '../../harness/bootstrap/goals.ts';
 import { asClient, contextOf, drift, describeMessage } from '../../harness/bootstrap/server.ts';
 import {
   ask,

@@ -20,7 +20,13 @@ import type { Case } from '../../harness/suite/case.ts';
 import type { Level } from '../../harness/suite/entry.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
-import { findCollationsOfCopy, findCollationsOfUpgrade, findMissingParts, physicalCopies, refuseMisplacedRows } from './findings.ts';
+import {
+  findCollationsOfCopy,
+  findCollationsOfUpgrade,
+  findMissingParts,
+  physicalCopies,
+  refuseMisplacedRows,
+} from './findings.ts';
 import { interrupt, interruptAfterEachCommand } from './interruptions.ts';
 import { bringLargeDatabase } from './large.ts';
 import { byDumpOfOldServer, byFileOfOldProgram, byUpgradeOfOldData } from './old-versions.ts';
