@@ -1,7 +1,7 @@
 // Carries an old server's access rules into the region's instance, in two calls of the service user. The first saves
 // them while the source's configuration is unchanged. The second joins them with the region's rules.
 import * as z from 'zod';
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { encodeLosslessly } from '../../../lib/host/files/lossless-text.ts';
 import {
   createMark,
@@ -48,12 +48,15 @@ export type RulesOrigin = z.infer<typeof originSchema>;
 function locateInInstance(folder: string, version: number, isCopy: boolean): AccessOrigin {
   const data = resolvePath(folder);
   const { source, effective } = loadConfiguration({ data, isCopy, version });
-  const settings = Object.fromEntries(effective);
-  // A manager such as Patroni names the usual files by their absolute paths, which differ in a copy.
-  if (isCopy && (settings['hba_file'] ?? '').endsWith('/pg_hba.conf') && isPresent(`${data}/patroni.dynamic.json`)) {
-    delete settings['hba_file'];
-    delete settings['ident_file'];
-  }
+  // A setting may name a file of the data directory by the path that this directory had. Patroni always does.
+  const isOfPatroni = isPresent(`${data}/patroni.dynamic.json`);
+  const relocate = ([name, value]: readonly [string, string]): readonly [string, string] => {
+    if (name !== 'hba_file' && name !== 'ident_file') return [name, value];
+    const inside = `${data}/${basename(value)}`;
+    const hasMoved = dirname(value) === effective.get('data_directory') || (isCopy && isOfPatroni && isPresent(inside));
+    return [name, hasMoved ? inside : value];
+  };
+  const settings = Object.fromEntries([...effective].map(relocate));
   const files = openLocalFiles(isCopy ? data : undefined);
   return { files, version, data, folder: source === undefined ? data : dirname(source), settings };
 }
