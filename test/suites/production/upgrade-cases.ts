@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { appendFileSync, existsSync, readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { goBackCommand } from '../../../bootstrap/source/shutdown/bar.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
 import { expectMovableConfiguration } from '../../../update/configuration.ts';
 import { describeReplay } from '../../../update/region.ts';
@@ -163,7 +164,9 @@ async function upgradeSource(stage: Stage): Promise<void> {
     ...(wal === 'link' ? [/place for the WAL/] : []),
     ...(features.includes('subscriptions') && stage.major < 17 ? [/positions of these subscriptions/] : []),
   ]);
-  // The source works on, and its changes do not reach the region.
+  // The source starts only once it is released. Its changes then do not reach the region.
+  await expectFailure(startWith(from, config), /could not start server/);
+  execFileSync('sh', ['-c', goBackCommand], { cwd: from.data });
   await startWith(from, config);
   await expectContent(from, content);
   await runScript(from, 'DELETE FROM sales.returns; CHECKPOINT');
