@@ -11,13 +11,13 @@ async function listIncluded(files: ServerFiles, directive: string, target: strin
   return names.toSorted().map((name) => `${target}/${name}`);
 }
 
-/** `flattenRules` cannot wait for a file. So each pass takes the unknown ones for empty, and then they are fetched. */
+/** `flattenRules` cannot wait for a file. So each pass takes the unknown ones for empty, and then they are read. */
 async function flattenInPasses(files: ServerFiles, version: number, path: string): Promise<readonly string[]> {
   const known = new Map<string, readonly string[]>();
   for (;;) {
     const wanted = new Map<string, () => Promise<readonly string[]>>();
-    const look = (key: string, fetch: () => Promise<readonly string[]>): readonly string[] => {
-      if (!known.has(key)) wanted.set(key, fetch);
+    const look = (key: string, read: () => Promise<readonly string[]>): readonly string[] => {
+      if (!known.has(key)) wanted.set(key, read);
       return known.get(key) ?? [];
     };
     const reader: FileReader = {
@@ -26,7 +26,7 @@ async function flattenInPasses(files: ServerFiles, version: number, path: string
     };
     const lines = flattenRules(path, version, reader);
     if (wanted.size === 0) return lines;
-    for (const [key, fetch] of wanted) known.set(key, await fetch());
+    for (const [key, read] of wanted) known.set(key, await read());
   }
 }
 
