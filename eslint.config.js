@@ -21,7 +21,7 @@ const dataPaths = [
   'bootstrap/source/goals',
   'bootstrap/source/physical',
   'bootstrap/source/upgrade',
-  'bootstrap/plan/goals/data',
+  'bootstrap/database',
   'lib/postgres/data',
   'lib/postgres/second-server',
   'lib/postgres/slots',

@@ -3,12 +3,12 @@ import { getCurrentChange } from '../lib/changes/current.ts';
 import { performChange, type ChangeOptions, type ChangeTerminal } from '../lib/command/change.ts';
 import { dirname, resolve } from 'node:path';
 import { openLiveLine } from '../lib/host/screen.ts';
-import { listLogFiles } from './apply/run-log.ts';
+import { listLogFiles } from './engine/run-log.ts';
 import type { ExitCode } from './exit-code.ts';
 import { bootstrapRegion } from './run.ts';
 import type { BootstrapRequest, GoalChange } from './request.ts';
 import type { AdoptionMode } from './context.ts';
-import { createPrinter } from './apply/printer.ts';
+import { createPrinter } from './engine/output/printer.ts';
 import { fingerprintFile, readSmallFile } from '../lib/host/files/transfer.ts';
 import { findOwnExecutable } from '../lib/host/processes/own-executable.ts';
 

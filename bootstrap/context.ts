@@ -3,13 +3,13 @@
 import { randomBytes } from 'node:crypto';
 import { hashText, type FileDestination } from '../lib/host/files/transfer.ts';
 import { formatNewAccessFile } from '../region/access/region-rules.ts';
-import { listArchiveConfigFiles } from './files/wal-archive.ts';
+import { listArchiveConfigFiles } from './backup/archive/files.ts';
 import { buildAliasScript, buildLauncherScript } from '../meta/launcher.ts';
 import type { Dialect } from '../lib/pacemaker/dialect.ts';
 import { listFenceSecretFiles } from '../region/inventory/fence-secrets.ts';
 import { listFenceDevices } from '../region/inventory/fence-devices.ts';
 import type { NodeLayout } from '../region/inventory/node-layout.ts';
-import { formatFirewallScript, formatFirewallUnit, listFirewallReaderInputs } from './files/network/firewall.ts';
+import { formatFirewallScript, formatFirewallUnit, listFirewallReaderInputs } from './network/firewall.ts';
 import {
   accessFilePath,
   agentAliasPath,
@@ -19,18 +19,18 @@ import {
   firewallUnitPath,
   settingsFilePath,
 } from '../region/inventory/paths.ts';
-import { listRouteFiles } from './files/network/routes.ts';
+import { listRouteFiles } from './network/routes.ts';
 import type { Passwords } from '../region/file/passwords.ts';
-import { listRolePasswords, type WantedRole } from './files/roles.ts';
+import { listRolePasswords, type WantedRole } from './database/roles.ts';
 import { createVerifier } from '../lib/postgres/sql/password-verifier.ts';
 import type { ReaderInput } from '../lib/host/system-files/readers.ts';
-import { listLogrotateFiles, formatServerSettings } from './files/server-settings.ts';
-import { listTlsFiles } from './files/tls.ts';
+import { listLogrotateFiles, formatServerSettings } from './server/server-settings.ts';
+import { listTlsFiles } from './server/tls.ts';
 import type { Certificates } from '../region/certificates/certificate.ts';
 import { usesTls, type RegionSpec } from '../region/file/schema.ts';
-import { listMonitoringFiles } from './files/monitoring.ts';
-import { listFeedServiceFiles } from './files/feed-service.ts';
-import { listJobFiles, listPoolerFiles, listWatcherFiles } from './files/jobs.ts';
+import { listMonitoringFiles } from './services/monitoring.ts';
+import { listFeedServiceFiles } from './services/feed-service.ts';
+import { listJobFiles, listPoolerFiles, listWatcherFiles } from './services/jobs.ts';
 import { formatPassfileLine } from '../lib/postgres/client/passfile.ts';
 
 /** A file that bootstrap must put on a node: path, owner, mode and content. */
@@ -119,7 +119,7 @@ export type RegionContext = {
    */
   readonly monitoringFiles: readonly WantedFile[];
   /**
-   * The settings and systemd units of the background jobs (see files/jobs.ts), and the file that lists the PgBouncer
+   * The settings and systemd units of the background jobs (see services/jobs.ts), and the file that lists the PgBouncer
    * instances.
    */
   readonly jobFiles: readonly WantedFile[];

@@ -2,11 +2,11 @@
 import type { Connections } from '../lib/host/connections.ts';
 import type { Log } from '../lib/host/log.ts';
 import type { AdoptionMode, MoveStage, RegionContext, CfhaExecutable } from './context.ts';
-import type { Printer } from './apply/printer.ts';
+import type { Printer } from './engine/output/printer.ts';
 import type { ExitCode } from './exit-code.ts';
 import type { Message } from '../region/messages.ts';
 import type { RegionFile } from '../region/file/region-file.ts';
-import type { SideEffects } from './apply/goal-loop.ts';
+import type { SideEffects } from './engine/goal-loop.ts';
 
 /** The options of one run of `cfha bootstrap`, `cfha apply`, `cfha adopt` or `cfha upgrade-cfha`. */
 export type BootstrapRequest = {

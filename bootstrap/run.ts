@@ -1,13 +1,13 @@
 // The steps of `cfha bootstrap` and `cfha apply`: read the region file, read the nodes' installed software, and run the
 // preflight checks. Then print the plan, or bring the nodes into each desired state (goal).
 import { connectHosts, selectConnectionMode, type Connections } from '../lib/host/connections.ts';
-import { openRunLog } from './apply/run-log.ts';
+import { openRunLog } from './engine/run-log.ts';
 import { adaptStepsToMove, findMoveProblems, findMoveStage } from './source/cutover/run.ts';
-import { runPreflightAndGoals, type RunSteps } from './goal-run.ts';
+import { runPreflightAndGoals, type RunSteps } from './engine/goal-run.ts';
 import type { BootstrapRequest, BootstrapRunContext } from './request.ts';
 import { selectUsableHosts, buildContextFromSurveys, listNodesWithReplacedLast } from './preflight/usable-hosts.ts';
-import { measureSchedulingDelays, testSizing, measureClockOffsets } from './look/preflight-scripts.ts';
-import { reportOutcome, findUnreachedGoals } from './apply/run-result.ts';
+import { measureSchedulingDelays, testSizing, measureClockOffsets } from './preflight/measure/preflight-scripts.ts';
+import { reportOutcome, findUnreachedGoals } from './engine/output/run-result.ts';
 import type { ExitCode } from './exit-code.ts';
 import type { Facts } from './look/facts.ts';
 import {
@@ -29,26 +29,26 @@ import { listSettingLineFindings } from './preflight/findings/settings/setting-l
 import { listSettingTooLowFindings } from './preflight/findings/settings/setting-use.ts';
 import { listSettingFindings } from './preflight/findings/settings/settings.ts';
 import { listSizingFindings } from './preflight/findings/sizing.ts';
-import { surveyAndInstall } from './apply/package-installation.ts';
+import { surveyAndInstall } from './hosts/packages/installation.ts';
 import { selectServerVersion } from '../region/inventory/node-layout.ts';
 import { listCheckNotes, probeAndCheckPorts, probeChanges, probeRunningCluster } from './preflight/probes.ts';
-import { listGoals } from './plan/plan.ts';
+import { listGoals } from './plan.ts';
 import { isRegionBuilt, listRegionFindings, type PreflightInput } from './preflight/preflight.ts';
 import { recordComparisons } from './fencing/comparison.ts';
 import { endWithFenceTest, isFenceTestDue, listFenceTestFindings } from './fencing/fence-test.ts';
-import { findPrimary } from './plan/goals/region.ts';
+import { findPrimary } from './cluster/health/goals.ts';
 import { settleMissingKeys, type SettledFile } from './missing-keys.ts';
 import { parseRegionFile, type RegionFile } from '../region/file/region-file.ts';
 import type { RegionSpec } from '../region/file/schema.ts';
 import { acceptableCodes, differenceIdPattern, type Message } from '../region/messages.ts';
-import { createSideEffects } from './apply/side-effects.ts';
-import { listSecrets } from './secrets.ts';
+import { createSideEffects } from './engine/side-effects.ts';
+import { listSecrets } from './engine/secrets.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
-import { checkInstalledExecutables } from './look/installed-executable.ts';
+import { checkInstalledExecutables } from './hosts/executable/installed-executable.ts';
 import { classifyFindings, reportFailedPreflight } from './preflight/classified-findings.ts';
 import { listUnloggedLosses } from './preflight/unlogged.ts';
 import { findRemovalProblems } from './nodes/removal-option.ts';
-import { readFormerRoles } from './applied/former-roles.ts';
+import { readFormerRoles } from './engine/applied/former-roles.ts';
 import { rehearseCutover } from './source/rehearsal/run.ts';
 
 /**

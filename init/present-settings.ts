@@ -3,7 +3,7 @@
 // does not change them.
 import { getOwn } from '../lib/own-property.ts';
 import { parseConfigText } from '../lib/postgres/settings/config-text.ts';
-import { formatServerSettings } from '../bootstrap/files/server-settings.ts';
+import { formatServerSettings } from '../bootstrap/server/server-settings.ts';
 import { findSettingProblems } from '../region/file/consistency/settings.ts';
 import { regionFileSchema } from '../region/file/schema.ts';
 import { settingsSchema } from '../region/file/schema/settings.ts';

@@ -10,12 +10,12 @@
 // - `pairErrors`: only `cfha sites bootstrap` prints the message, and ends
 //
 // A new check of the preflight takes its facts from one of three read-only scripts:
-// - The survey script (bootstrap/survey/survey.ts) reads the distribution, programs and versions. Runs before the
+// - The survey script (bootstrap/hosts/survey.ts) reads the distribution, programs and versions. Runs before the
 //   package installation.
-// - The look (bootstrap/look/host/call.ts) reads the state that bootstrap changes: files, units, data,
+// - The look (bootstrap/look/call.ts) reads the state that bootstrap changes: files, units, data,
 //   cluster. Runs after each change.
-// - The probe (bootstrap/look/probe.ts) runs slow checks that only the preflight needs: virtual IP, disk space,
-//   fence devices.
+// - The probe (bootstrap/preflight/measure/probe.ts) runs slow checks that only the preflight needs: virtual IP, disk
+//   space, fence devices.
 // bootstrap/preflight/findings/ compares the facts with the region file and returns the messages.
 import { quoted } from '../lib/host/processes/shell.ts';
 import { supportedVersionsText } from '../lib/postgres/versions.ts';

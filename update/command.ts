@@ -3,7 +3,7 @@ import { performChange, type ChangeOptions, type ChangeTerminal, type Proposal }
 import { createFailureReporter, createReporter, identifyLosses, type Report } from '../lib/command/plan.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { dirname, resolve } from 'node:path';
-import { describeLockFailure, lockNodes, warnInPlaceOfLock } from '../bootstrap/nodes-lock.ts';
+import { describeLockFailure, lockNodes, warnInPlaceOfLock } from '../bootstrap/engine/nodes-lock.ts';
 import { readRegionFileWithoutPasswords } from '../region/file/file-without-passwords.ts';
 import { connectHosts, selectConnectionMode, type Connections } from '../lib/host/connections.ts';
 import { cleanLine } from '../lib/host/foreign-text.ts';

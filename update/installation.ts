@@ -1,5 +1,5 @@
 // Finds the programs and the data directory of the version to which a major upgrade leads.
-import { formatSurveyScript, parseSurvey } from '../bootstrap/survey/survey.ts';
+import { formatSurveyScript, parseSurvey } from '../bootstrap/hosts/survey.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { findNodeLayout } from '../region/inventory/node-layout.ts';
 import { refuseIf } from './procedure.ts';

@@ -1,12 +1,12 @@
 // A procedure is an update, a major upgrade or a restore, as a list of steps that are safe to repeat. The finished
 // steps are recorded in a file on one node. So if cfha is killed, the same command continues the procedure, even from
 // another host. See docs/decisions/0028.
-import { formatProcedure, parseProcedure, procedureFile, type Procedure } from '../bootstrap/procedure/record.ts';
-import { findAbsentNode, type StepId } from '../bootstrap/procedure/step-ids.ts';
+import { formatProcedure, parseProcedure, procedureFile, type Procedure } from '../node/procedure/record.ts';
+import { findAbsentNode, type StepId } from '../node/procedure/step-ids.ts';
 import { getCurrentChange } from '../lib/changes/current.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { callOn, listNodes, runOn, type ProcedureHosts } from './region.ts';
-import { readRecordArgv, writeRecordCall } from '../bootstrap/procedure/record-file.ts';
+import { readRecordArgv, writeRecordCall } from '../node/procedure/record-file.ts';
 
 export type { Procedure };
 

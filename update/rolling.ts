@@ -1,6 +1,6 @@
 // The steps of a minor update of PostgreSQL or of the operating system. The standbys are updated first, then a
 // switchover follows, then the former primary is updated.
-import { findAbsentNode } from '../bootstrap/procedure/step-ids.ts';
+import { findAbsentNode } from '../node/procedure/step-ids.ts';
 import { OperationalError, type Argv } from '../lib/host/processes/exec.ts';
 import { transientUnitArgv } from '../lib/host/processes/systemd.ts';
 import { findNode, isPrimary, findPrimaryNode, type View } from '../lib/pacemaker/cib/region-view.ts';

@@ -1,5 +1,5 @@
 // The firewall script of release 0.1.0, byte for byte. cfha only compares its hash with that of a node's script.
-import type { PortOpening } from '../files/network/port-openings.ts';
+import type { PortOpening } from '../network/port-openings.ts';
 import type { RegionSpec } from '../../region/file/schema.ts';
 import { listFormerPortOpenings } from './release-1.2.0.ts';
 import { formerHeader } from './texts-0.1.0.ts';

@@ -1,9 +1,9 @@
 // Separates drift from offers. An offer is a default that is newer than the release that built the region. Bootstrap
 // applies both.
-import { findUnreachedGoals, type UnreachedGoal } from '../apply/run-result.ts';
+import { findUnreachedGoals, type UnreachedGoal } from '../engine/output/run-result.ts';
 import type { RegionContext } from '../context.ts';
 import type { Facts, HostFacts } from '../look/facts.ts';
-import type { Goal } from '../plan/goal.ts';
+import type { Goal } from '../engine/goal.ts';
 import { release010 } from './release-0.1.0.ts';
 import { release100 } from './release-1.0.0.ts';
 import { release120 } from './release-1.2.0.ts';

@@ -2,10 +2,10 @@
 import { getOwn } from '../../lib/own-property.ts';
 import { healthHbaLine, healthRole } from '../../lib/postgres/server/health-role.ts';
 import { listRegionRules } from '../../region/access/region-rules.ts';
-import { formatRegionMarkerLine } from '../files/server-settings.ts';
+import { formatRegionMarkerLine } from '../server/server-settings.ts';
 import { listCorosyncTimeouts } from '../../region/inventory/corosync-timeouts.ts';
 import { firewallScriptPath } from '../../region/inventory/paths.ts';
-import { listStartProperties } from '../plan/cib/desired-configuration.ts';
+import { listStartProperties } from '../cluster/cib/desired-configuration.ts';
 import { listAgentParameters } from '../../region/file/schema.ts';
 import { formatFormerFirewallScript } from './firewall-0.1.0.ts';
 import { withoutWorkAhead } from './release-1.0.0.ts';

@@ -2,9 +2,9 @@
 import { selinuxTypes } from '../../lib/postgres/selinux.ts';
 import { healthRole } from '../../lib/postgres/server/health-role.ts';
 import { aheadVariable } from '../../meta/wal/archive.ts';
-import { findLabelType, listLabelledFolders } from '../files/selinux.ts';
-import { formatLogReopening } from '../files/server-log.ts';
-import { formatServerSettings } from '../files/server-settings.ts';
+import { findLabelType, listLabelledFolders } from '../storage/selinux.ts';
+import { formatLogReopening } from '../server/server-log.ts';
+import { formatServerSettings } from '../server/server-settings.ts';
 import { listCorosyncTimeouts } from '../../region/inventory/corosync-timeouts.ts';
 import { fenceDirectoryDropInPath } from '../../region/inventory/paths.ts';
 import { selectFencingDelay } from '../../region/inventory/quorum-device.ts';

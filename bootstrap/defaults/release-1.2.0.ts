@@ -1,9 +1,9 @@
 // The defaults that have changed since release 1.2.0: the unit and the script of the firewall, and Corosync's delay.
 import type { FirewallProgram } from '../../lib/host/network/firewall-openers.ts';
 import { unsentWalPort } from '../../meta/wal/unsent.ts';
-import { firewallPrograms, formatFirewallScript } from '../files/network/firewall.ts';
-import { formatFirewalldFunctions, listRichRules, zoneRulesFile } from '../files/network/firewalld-policy.ts';
-import { listPortOpenings, type PortOpening } from '../files/network/port-openings.ts';
+import { firewallPrograms, formatFirewallScript } from '../network/firewall.ts';
+import { formatFirewalldFunctions, listRichRules, zoneRulesFile } from '../network/firewalld-policy.ts';
+import { listPortOpenings, type PortOpening } from '../network/port-openings.ts';
 import { firewallScriptPath, firewallUnitPath, joinDelayDropInPath } from '../../region/inventory/paths.ts';
 import { findStartDelaySeconds } from '../../region/inventory/watchdog-level.ts';
 import type { RegionSpec } from '../../region/file/schema.ts';

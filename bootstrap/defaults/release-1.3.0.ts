@@ -1,6 +1,6 @@
 // The defaults that have changed since release 1.3.0: three settings, the routes, and Pacemaker's unit.
 import type { RegionSpec } from '../../region/file/schema.ts';
-import { formatArchiveTimeout, formatCrashSettings, syncfsSettings } from '../files/server-settings.ts';
+import { formatArchiveTimeout, formatCrashSettings, syncfsSettings } from '../server/server-settings.ts';
 import { renewFiles, type EarlierRelease } from './release.ts';
 
 const formerTimeout = `# The archive lacks at most an hour, also while a long backup delays the hourly marker.

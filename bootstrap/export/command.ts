@@ -3,9 +3,9 @@
 import { dirname, resolve } from 'node:path';
 import { connectHosts } from '../../lib/host/connections.ts';
 import type { Output } from '../../lib/host/terminal.ts';
-import { createPrinter } from '../apply/printer.ts';
+import { createPrinter } from '../engine/output/printer.ts';
 import { settleMissingKeys } from '../missing-keys.ts';
-import { surveyNodes } from '../look/preflight-scripts.ts';
+import { surveyNodes } from '../preflight/measure/preflight-scripts.ts';
 import type { Message } from '../../region/messages.ts';
 import type { SurveyResult } from '../preflight/findings/hosts.ts';
 import { findLayoutAndDialect, selectUsableHosts } from '../preflight/usable-hosts.ts';

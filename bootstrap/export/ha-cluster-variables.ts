@@ -10,8 +10,8 @@ import type { ResourceOperation } from '../../lib/pacemaker/pcs.ts';
 import type { LocationRule } from '../../lib/pacemaker/placement/readers-vip.ts';
 import { listLinkTimers, listTotemChanges } from '../../region/inventory/corosync-timeouts.ts';
 import type { NodeLayout } from '../../region/inventory/node-layout.ts';
-import { buildDesiredConfiguration, type DesiredResource } from '../plan/cib/desired-configuration.ts';
-import { listReaders } from '../plan/cib/role-differences.ts';
+import { buildDesiredConfiguration, type DesiredResource } from '../cluster/cib/desired-configuration.ts';
+import { listReaders } from '../cluster/cib/role-differences.ts';
 import type { Node, RegionSpec } from '../../region/file/schema.ts';
 
 /**

@@ -5,8 +5,8 @@ import { knowsUuids } from '../../lib/pacemaker/fencing/power/identity.ts';
 import { listFenceDevices, type FenceDevice } from '../../region/inventory/fence-devices.ts';
 import type { Message } from '../../region/messages.ts';
 import type { RegionContext } from '../context.ts';
-import { buildFenceProbe } from '../look/fencing/device-probe.ts';
-import { findStrangersCall, recordIdentityCall } from '../look/fencing/own-machine.ts';
+import { buildFenceProbe } from './device-probe.ts';
+import { findStrangersCall, recordIdentityCall } from './own-machine.ts';
 import type { BootstrapRunContext } from '../request.ts';
 
 /** Only reads. Call it for devices that have answered, so that a wrong password does not lock their account. */

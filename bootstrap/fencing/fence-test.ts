@@ -7,11 +7,11 @@ import { listPowerProofs } from '../../lib/pacemaker/fencing/power/proofs.ts';
 import { readCertificates } from '../../region/certificates/certificate-files.ts';
 import type { RegionFile } from '../../region/file/region-file.ts';
 import type { Message } from '../../region/messages.ts';
-import type { GoalLoopOutcome } from '../apply/goal-loop.ts';
-import { reportOutcome, reportUnfinished } from '../apply/run-result.ts';
+import type { GoalLoopOutcome } from '../engine/goal-loop.ts';
+import { reportOutcome, reportUnfinished } from '../engine/output/run-result.ts';
 import type { ExitCode } from '../exit-code.ts';
 import type { Facts } from '../look/facts.ts';
-import { asServiceUserArgv } from '../plan/goals/data/standby-data.ts';
+import { asServiceUserArgv } from '../database/standby-goals.ts';
 import { isRegionBuilt } from '../preflight/preflight.ts';
 import type { BootstrapRunContext } from '../request.ts';
 

@@ -1,4 +1,4 @@
-// Turns the answer of the look (host/call.ts) into the facts of a host, and parses the texts that other programs wrote.
+// Turns the answer of the look (call.ts) into the facts of a host, and parses the texts that other programs wrote.
 import { parseCluster } from '../../lib/pacemaker/cib/state.ts';
 import { children, type Element } from '../../lib/pacemaker/cib/element.ts';
 import {
@@ -13,12 +13,12 @@ import { parseCib } from '../../lib/pacemaker/cib/sections.ts';
 import { parseCibConfiguration } from '../../lib/pacemaker/cib/configuration.ts';
 import { parseCorosyncConf } from '../../lib/pacemaker/corosync/conf.ts';
 import type { InvalidLine } from '../../region/access/access-merge.ts';
-import { parseDeviceVote } from './fencing/device-vote.ts';
-import { hideQuotedPiece } from '../files/configuration-test.ts';
-import { parseRepositoryState } from '../repository/state.ts';
+import { parseDeviceVote } from '../cluster/corosync/device-vote.ts';
+import { hideQuotedPiece } from '../server/configuration-test.ts';
+import { parseRepositoryState } from '../backup/repository/state.ts';
 import type { HostFacts, ServerFacts } from './facts.ts';
-import type { LookAnswer } from './host/call.ts';
-import type { PostgresAnswer } from './host/service-user.ts';
+import type { LookAnswer } from './call.ts';
+import type { PostgresAnswer } from './service-user.ts';
 
 /** `resource`: the id of PostgreSQL's resource. */
 export function toHostFacts(answer: LookAnswer, resource: string): HostFacts {

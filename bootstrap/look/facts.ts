@@ -7,18 +7,18 @@ import type { CorosyncConf } from '../../lib/pacemaker/corosync/conf.ts';
 import type { OperationTime } from '../../lib/pacemaker/cib/operations.ts';
 import type { InvalidLine } from '../../region/access/access-merge.ts';
 import type { Configuration } from '../../lib/pacemaker/cib/configuration.ts';
-import type { RepositoryState } from '../repository/state.ts';
-import type { ServerUse } from '../setting-changes/server-use.ts';
-import type { DeviceVote } from './fencing/device-vote.ts';
+import type { RepositoryState } from '../backup/repository/state.ts';
+import type { ServerUse } from '../server/setting-changes/server-use.ts';
+import type { DeviceVote } from '../cluster/corosync/device-vote.ts';
 import type { UnitFacts } from '../../node/facts/units.ts';
 import type { StorageFacts } from '../storage/block-device.ts';
 import type { LabelFacts } from '../storage/labels.ts';
 import type { MountPointFacts } from '../storage/mount-point.ts';
-import type { SbdDiskFacts } from '../storage/sbd-disk.ts';
-import type { WalVolumeFact } from '../wal-volume/volume-facts.ts';
-import type { FileFacts } from './host/call.ts';
-import type { ServerPaths } from '../outer-settings/outer-files.ts';
-import type { DataFacts } from './host/data.ts';
+import type { SbdDiskFacts } from '../fencing/sbd/disk.ts';
+import type { WalVolumeFact } from '../storage/wal-volume/volume-facts.ts';
+import type { FileFacts } from './call.ts';
+import type { ServerPaths } from '../adoption/outer-settings/outer-files.ts';
+import type { DataFacts } from '../database/facts.ts';
 
 export type { DataFacts, FileFacts, MountPointFacts, SbdDiskFacts, StorageFacts, UnitFacts, WalVolumeFact };
 
@@ -75,7 +75,7 @@ export type SettingLine = {
 
 export type CorosyncFacts = CorosyncConf;
 
-/** The current state of one host, as the look (host/call.ts) has read it. */
+/** The current state of one host, as the look (call.ts) has read it. */
 export type HostFacts = {
   readonly files: Readonly<Record<string, FileFacts | undefined>>;
   /** The addresses to which each node's name resolves on this host, by name. */
@@ -179,7 +179,7 @@ export type HostFacts = {
     | undefined;
 };
 
-/** The state of all nodes, as the look (host/call.ts) has read it. */
+/** The state of all nodes, as the look (call.ts) has read it. */
 export type Facts = {
   readonly hosts: Readonly<Record<string, HostFacts>>;
   /** By node; only during a move with `postgres.source.clone.follow`. */

@@ -1,4 +1,4 @@
-// Derives from the region file what the look (host/call.ts) reads on a node.
+// Derives from the region file what the look (call.ts) reads on a node.
 import { compressionRecordFile } from '../../meta/wal/archive.ts';
 import {
   listAgentParameters,
@@ -11,22 +11,22 @@ import type { NodeLayout } from '../../region/inventory/node-layout.ts';
 import { certificateFilePath, groupLogDirectory, listComparedFiles } from '../../region/inventory/paths.ts';
 import { findRepository, pgbackrestArgv, repositoryFiles } from '../../region/repository/repository.ts';
 import type { RegionContext } from '../context.ts';
-import { serviceUser } from '../files/data-directory.ts';
-import { jobFilePaths, jobs } from '../files/jobs.ts';
-import { monitoringUnits } from '../files/monitoring.ts';
-import { listDatabases } from '../files/roles.ts';
-import { buildSbdQuestion, sbdSettingsPath, sbdUnit } from '../files/sbd.ts';
-import { buildLabelQuestion } from '../files/selinux.ts';
-import { deriveNodeStorage, deriveWalStorage, findWalVolume, listMounts } from '../files/storage.ts';
+import { serviceUser } from '../server/data-directory.ts';
+import { jobFilePaths, jobs } from '../services/jobs.ts';
+import { monitoringUnits } from '../services/monitoring.ts';
+import { listDatabases } from '../database/roles.ts';
+import { buildSbdQuestion, sbdSettingsPath, sbdUnit } from '../fencing/sbd/settings.ts';
+import { buildLabelQuestion } from '../storage/selinux.ts';
+import { deriveNodeStorage, deriveWalStorage, findWalVolume, listMounts } from '../storage/mounts.ts';
 import {
   archiveFilePaths,
   findWalArchive,
   listArchiveConfigFiles,
   listArchivePrograms,
   pruneTimerUnit,
-} from '../files/wal-archive.ts';
-import type { LookRequest, NodeQuestion } from './host/call.ts';
-import { formatServerFactsSql } from './server-facts-sql.ts';
+} from '../backup/archive/files.ts';
+import type { LookRequest, NodeQuestion } from './call.ts';
+import { formatServerFactsSql } from '../server/facts-sql.ts';
 
 const clusterUnits = ['pcsd', 'corosync', 'pacemaker', 'corosync-qdevice', 'cfha-routes', 'cfha-firewall'].map(
   (name) => `${name}.service`,

@@ -2,7 +2,7 @@
 import { isSameAddress } from '../../lib/host/network/address.ts';
 import { findValueForNode, isSameNode } from '../../lib/pacemaker/node-name.ts';
 import type { CorosyncFacts, Facts, HostFacts } from '../look/facts.ts';
-import { hasPostgresResource } from '../plan/cib/desired-configuration.ts';
+import { hasPostgresResource } from '../cluster/cib/desired-configuration.ts';
 import type { Node, RegionSpec } from '../../region/file/schema.ts';
 
 /** A region with quorum, as one of its nodes sees it. */

@@ -2,7 +2,7 @@
 // new nodes.
 import { connectHosts, type Connections } from '../../lib/host/connections.ts';
 import { isSameAddress } from '../../lib/host/network/address.ts';
-import { createSideEffects } from '../apply/side-effects.ts';
+import { createSideEffects } from '../engine/side-effects.ts';
 import { removalMarkerPath } from '../../region/inventory/paths.ts';
 import type { Facts, HostFacts } from '../look/facts.ts';
 import { resolveAddress } from '../../region/cluster-reader.ts';

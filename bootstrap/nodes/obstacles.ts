@@ -6,8 +6,8 @@ import type { RegionContext } from '../context.ts';
 import { removalMarkerPath } from '../../region/inventory/paths.ts';
 import { getHostFacts, type Facts } from '../look/facts.ts';
 import type { Message } from '../../region/messages.ts';
-import { buildDesiredConfiguration } from '../plan/cib/desired-configuration.ts';
-import { isFileUpToDate } from '../plan/goals/nodes.ts';
+import { buildDesiredConfiguration } from '../cluster/cib/desired-configuration.ts';
+import { isFileUpToDate } from '../hosts/goals.ts';
 import {
   findByName,
   hasOtherAddress,

@@ -3,14 +3,14 @@
 // shows where an interrupted run continues.
 import { isDeepStrictEqual } from 'node:util';
 import { connectHosts } from '../../lib/host/connections.ts';
-import { reviewFile } from '../applied/review.ts';
-import { printDrift, reportUnfinished } from '../apply/run-result.ts';
+import { reviewFile } from '../engine/applied/review.ts';
+import { printDrift, reportUnfinished } from '../engine/output/run-result.ts';
 import type { RegionContext } from '../context.ts';
 import type { ExitCode } from '../exit-code.ts';
-import { runPreflightAndGoals, type RunSteps } from '../goal-run.ts';
+import { runPreflightAndGoals, type RunSteps } from '../engine/goal-run.ts';
 import type { Facts } from '../look/facts.ts';
 import type { Message } from '../../region/messages.ts';
-import { listGoals } from '../plan/plan.ts';
+import { listGoals } from '../plan.ts';
 import { classifyFindings, reportFailedPreflight } from '../preflight/classified-findings.ts';
 import type { BootstrapRunContext, NodeChangeOutcome } from '../request.ts';
 import { findUnapprovedRestart } from '../run.ts';

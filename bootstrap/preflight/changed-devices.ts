@@ -5,13 +5,13 @@ import { getOwn } from '../../lib/own-property.ts';
 import type { RegionContext } from '../context.ts';
 import { listFenceDevices, listFenceSecretPaths, type FenceDevice } from '../../region/inventory/fence-devices.ts';
 import { findClusterFacts, type Facts } from '../look/facts.ts';
-import { buildFenceProbe, fenceProbeCall } from '../look/fencing/device-probe.ts';
+import { buildFenceProbe, fenceProbeCall } from '../fencing/device-probe.ts';
 import { findStrangers } from '../fencing/comparison.ts';
 import { isNote, type Message } from '../../region/messages.ts';
-import { buildDesiredConfiguration } from '../plan/cib/desired-configuration.ts';
+import { buildDesiredConfiguration } from '../cluster/cib/desired-configuration.ts';
 import { listDeviceAnswerFindings } from './findings/fencing/devices.ts';
 import type { PreflightInput } from './preflight.ts';
-import { findParameterDifferences } from '../plan/cib/configuration-differences.ts';
+import { findParameterDifferences } from '../cluster/cib/configuration-differences.ts';
 
 function hasNewOptions({ name }: FenceDevice, { spec, layout }: RegionContext, facts: Facts): boolean {
   const wanted = buildDesiredConfiguration(spec, layout).resources.find(({ id }) => id === name);

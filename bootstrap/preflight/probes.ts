@@ -3,12 +3,12 @@ import { callNode, type Hosts } from '../../lib/host/hosts.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import type { RegionContext } from '../context.ts';
 import { getHostFacts, type Facts } from '../look/facts.ts';
-import { inspectSource, probeNodes, testPorts } from '../look/preflight-scripts.ts';
-import { virtualIpProbeCall } from '../look/virtual-ip-probe.ts';
+import { inspectSource, probeNodes, testPorts } from './measure/preflight-scripts.ts';
+import { virtualIpProbeCall } from '../network/virtual-ip-probe.ts';
 import type { Message } from '../../region/messages.ts';
 import { checkNewMachines } from '../nodes/feature-set.ts';
-import { proveGathering } from '../outer-settings/goal.ts';
-import { isRegionCluster } from '../plan/goals/cluster.ts';
+import { proveGathering } from '../adoption/outer-settings/goal.ts';
+import { isRegionCluster } from '../cluster/goals.ts';
 import type { BootstrapRunContext } from '../request.ts';
 import { collectArchiveFindings } from '../restore/preflight.ts';
 import { probeChangedDevices } from './changed-devices.ts';
@@ -16,12 +16,12 @@ import { listNewVirtualIps, listVirtualIpFindings } from './findings/network.ts'
 import { listSourceContentFindings, type SourceInspection } from '../source/findings/source.ts';
 import { isRegionBuilt, isStorageUnmounted, type PreflightInput } from './preflight.ts';
 import { decodeStateFiles } from '../source/copy/state-files.ts';
-import { compareAdoptedSettings, compareSourceSettings } from '../setting-changes/preflight.ts';
+import { compareAdoptedSettings, compareSourceSettings } from '../server/setting-changes/preflight.ts';
 import { listSourceDifferences } from '../source/comparison/request.ts';
 
 /**
- * Runs the slow tests of look/probe.ts on a running cluster, but only in two cases. `cfha adopt` needs them because it
- * changes the fence devices, and --replace because the machine is new. In all other cases these tests ran when the
+ * Runs the slow tests of measure/probe.ts on a running cluster, but only in two cases. `cfha adopt` needs them because
+ * it changes the fence devices, and --replace because the machine is new. In all other cases these tests ran when the
  * region was built.
  */
 export async function probeRunningCluster(
@@ -53,7 +53,7 @@ export function selectInboundPorts(
   );
 }
 
-/** Runs the slow tests of look/probe.ts on each node, and tests the ports between the nodes. */
+/** Runs the slow tests of measure/probe.ts on each node, and tests the ports between the nodes. */
 export async function probeAndCheckPorts(
   context: RegionContext,
   hosts: Hosts,

@@ -2,11 +2,11 @@
 import type { Hosts } from '../../lib/host/hosts.ts';
 import { findUnloggedLossOnHost } from '../../lib/postgres/server/unlogged.ts';
 import type { RegionContext } from '../context.ts';
-import { serviceUser } from '../files/data-directory.ts';
+import { serviceUser } from '../server/data-directory.ts';
 import type { Facts } from '../look/facts.ts';
 import type { Message } from '../../region/messages.ts';
-import { postgresRestartText } from '../plan/cib/configuration-differences.ts';
-import { buildResourceParametersSetGoal } from '../plan/goals/configuration.ts';
+import { postgresRestartText } from '../cluster/cib/configuration-differences.ts';
+import { buildResourceParametersSetGoal } from '../cluster/cib/goals.ts';
 
 /**
  * Pacemaker starts every server as a standby, so its restart empties the tables even if the primary stays on its node.

@@ -1,5 +1,5 @@
 // Selects the hosts on which commands run as root, and derives paths and versions from their installed software
-// (survey/survey.ts).
+// (hosts/survey.ts).
 import { selectCommonDialect } from '../../lib/pacemaker/dialect.ts';
 import { buildRegionContext, type AdoptionMode, type RegionContext, type CfhaExecutable } from '../context.ts';
 import { buildNoPostgresFinding } from './findings/node-differences.ts';
@@ -9,8 +9,8 @@ import type { Certificates } from '../../region/certificates/certificate.ts';
 import type { Passwords } from '../../region/file/passwords.ts';
 import type { Message } from '../../region/messages.ts';
 import type { RegionSpec } from '../../region/file/schema.ts';
-import type { Survey } from '../survey/survey.ts';
-import { resolveMemory } from '../memory/choice.ts';
+import type { Survey } from '../hosts/survey.ts';
+import { resolveMemory } from '../server/memory/choice.ts';
 
 export type UsableHosts = readonly (Survey & { readonly host: string })[];
 

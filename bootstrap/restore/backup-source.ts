@@ -1,6 +1,6 @@
 // Where the backups of `postgres.source.backup` are, and whether the new region would write to the same place.
 import { findExternalTool, type ExternalTool } from '../../lib/jobs/external-tools.ts';
-import { findWalArchive } from '../files/wal-archive.ts';
+import { findWalArchive } from '../backup/archive/files.ts';
 import { buildArchiveMount, findArchiveMount, type Mount } from '../../region/inventory/mounts.ts';
 import type { RegionSpec } from '../../region/file/schema.ts';
 import type { BackupSourceKeys } from '../../region/file/schema/backup-source.ts';

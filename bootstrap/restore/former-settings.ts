@@ -15,7 +15,7 @@ import { limits } from '../../lib/limits.ts';
 import { parseConfigText, removeConfigLines } from '../../lib/postgres/settings/config-text.ts';
 import { recordOf } from '../../lib/record-schema.ts';
 import { formatRule, parseAccessFile, isCarried } from '../../region/access/access-file.ts';
-import { chosenSettingsHeading } from '../files/server-settings.ts';
+import { chosenSettingsHeading } from '../server/server-settings.ts';
 
 const requestSchema = z.object({
   building: z.string(),

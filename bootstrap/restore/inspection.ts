@@ -15,7 +15,7 @@ import { findRunningExecutable } from '../../lib/host/processes/own-executable.t
 import { parseJson } from '../../lib/json.ts';
 import { parseTime } from '../../lib/units/time.ts';
 import type { RegionContext } from '../context.ts';
-import { parseRegionName } from '../files/server-settings.ts';
+import { parseRegionName } from '../server/server-settings.ts';
 import { parseArchiveIdentity } from '../look/facts-reader.ts';
 import { backupFilesCall } from './backup-files.ts';
 import type { BackupPlace, BackupSource } from './backup-source.ts';

@@ -10,7 +10,7 @@ import { listPlaceFindings } from '../source/findings/placement.ts';
 import { isStorageUnmounted } from '../preflight/preflight.ts';
 import type { Inspector, PlannedRestore } from './inspection.ts';
 import { freeLocationsCall } from '../../node/data/free-location.ts';
-import { serviceUser } from '../files/data-directory.ts';
+import { serviceUser } from '../server/data-directory.ts';
 
 /** Returns the findings about the directories and the room that a restore needs on each node. */
 export async function checkPlaces(

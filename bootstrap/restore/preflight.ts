@@ -17,8 +17,8 @@ import { inspectPlace, type Inspector } from './inspection.ts';
 import { checkPlaces } from './places.ts';
 import { lacksRoutes } from './read-only-view.ts';
 import { findRepository } from '../../region/repository/repository.ts';
-import { collectRepositoryFindings } from '../repository/preflight.ts';
-import { compareSourceSettings } from '../setting-changes/preflight.ts';
+import { collectRepositoryFindings } from '../backup/repository/preflight.ts';
+import { compareSourceSettings } from '../server/setting-changes/preflight.ts';
 
 /**
  * Returns the findings about the region's archive. Until the first node has its data, also those about
@@ -59,7 +59,7 @@ async function checkArchiveOfData(inspector: Inspector, host: HostFacts, systemI
 
 /**
  * An archive that cannot be read yet is no finding: bootstrap creates it, or mounts it and tests it then
- * (goals/archive.ts).
+ * (backup/archive/goals.ts).
  */
 async function checkArchiveOfNewData(inspector: Inspector): Promise<Message[]> {
   const { spec, adoption } = inspector.context;

@@ -16,9 +16,9 @@ import { externalTools } from '../../lib/jobs/external-tools.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import type { RegionSpec } from '../../region/file/schema.ts';
 import type { RegionContext } from '../context.ts';
-import { serviceUser } from '../files/data-directory.ts';
+import { serviceUser } from '../server/data-directory.ts';
 import type { Facts } from '../look/facts.ts';
-import { formatAccess, getCredentials } from '../repository/files.ts';
+import { formatAccess, getCredentials } from '../backup/repository/files.ts';
 import type { BackupPlace } from './backup-source.ts';
 
 const mountSchema = z.object({ from: z.string(), type: z.string(), options: z.string() });

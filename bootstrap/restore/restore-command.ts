@@ -10,8 +10,8 @@ import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { findProcess, sendSignal } from '../../lib/host/processes/processes.ts';
 import { parseJson } from '../../lib/json.ts';
 import { discardTablespaces } from '../../node/data/volumes.ts';
-import { splitIntoLines } from '../apply/progress.ts';
-import { serviceUser } from '../files/data-directory.ts';
+import { splitIntoLines } from '../engine/progress.ts';
+import { serviceUser } from '../server/data-directory.ts';
 import { viewSchema, withPlace, type OpenPlace } from './read-only-view.ts';
 
 /** The restore locks this file, and writes its process ID into it. */

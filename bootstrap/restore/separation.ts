@@ -18,7 +18,7 @@ import { runChecked } from '../../lib/host/processes/checked.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { controlDataArgv, parseControlData } from '../../lib/postgres/data/controldata.ts';
 import { parseConfigText } from '../../lib/postgres/settings/config-text.ts';
-import { parseRegionName } from '../files/server-settings.ts';
+import { parseRegionName } from '../server/server-settings.ts';
 
 const requestSchema = z.object({
   building: z.string(),

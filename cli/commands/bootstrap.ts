@@ -125,7 +125,7 @@ export const appliedDeclaration = declareCommand({
   ],
   exitCodes: { 0: 'printed', 1: 'the record has no region file, or cannot be read', 2: 'invalid call or region file' },
   run: async (_, { output }) => {
-    const { appliedCommand } = await import('../../bootstrap/applied/command.ts');
+    const { appliedCommand } = await import('../../bootstrap/engine/applied/command.ts');
     return appliedCommand(output);
   },
 });

@@ -2,7 +2,7 @@
 // which builds a Pacemaker cluster (a region), the input treats the two sites as two nodes. The input also lists the
 // files that each site and witness needs.
 import { withSizeAndHash, type RegionContext, type WantedFile } from '../../bootstrap/context.ts';
-import { listManagedJobs } from '../../bootstrap/files/jobs.ts';
+import { listManagedJobs } from '../../bootstrap/services/jobs.ts';
 import type { NodeLayout } from '../../region/inventory/node-layout.ts';
 import { executablePath } from '../../region/inventory/paths.ts';
 import type { Node, RegionSpec } from '../../region/file/schema.ts';

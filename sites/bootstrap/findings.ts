@@ -6,7 +6,7 @@ import { getOwn } from '../../lib/own-property.ts';
 import { agentPath } from '../../region/inventory/paths.ts';
 import type { HostFacts } from '../../bootstrap/look/facts.ts';
 import type { Message } from '../../region/messages.ts';
-import { listNodeNames } from '../../bootstrap/plan/goals/nodes.ts';
+import { listNodeNames } from '../../bootstrap/hosts/goals.ts';
 import { listNodesWithOtherExecutable } from '../../bootstrap/preflight/findings/executable.ts';
 import type { WantedFile } from '../../bootstrap/context.ts';
 import { parsePairSpec } from '../config/pair-file.ts';

@@ -1,11 +1,11 @@
 // Collects the facts of the sites and the witnesses, with one node call on each host (member-call.ts).
 import * as z from 'zod';
-import type { SideEffects } from '../../bootstrap/apply/goal-loop.ts';
-import { serviceUser } from '../../bootstrap/files/data-directory.ts';
+import type { SideEffects } from '../../bootstrap/engine/goal-loop.ts';
+import { serviceUser } from '../../bootstrap/server/data-directory.ts';
 import { toHostFacts } from '../../bootstrap/look/facts-reader.ts';
 import type { HostFacts } from '../../bootstrap/look/facts.ts';
-import type { LookRequest } from '../../bootstrap/look/host/call.ts';
-import type { KnownHash } from '../../bootstrap/look/host/files.ts';
+import type { LookRequest } from '../../bootstrap/look/call.ts';
+import type { KnownHash } from '../../bootstrap/look/files.ts';
 import { buildLookRequest } from '../../bootstrap/look/look-request.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
 import { buildCallCommand } from '../../lib/host/node-calls/call.ts';

@@ -1,6 +1,6 @@
 // The look at a site or a witness: that of `cfha bootstrap`, and the state of the pair, in one node call.
 import * as z from 'zod';
-import { lookAnswerSchema, lookAtHost, lookRequestSchema } from '../../bootstrap/look/host/call.ts';
+import { lookAnswerSchema, lookAtHost, lookRequestSchema } from '../../bootstrap/look/call.ts';
 import { readHead } from '../../lib/host/files/bounded-read.ts';
 import { exists, readText } from '../../lib/host/files/disk.ts';
 import { execAs, findUser } from '../../lib/host/identity.ts';

@@ -1,7 +1,7 @@
 // Gives a site the directory of its archive, its first data, and its connection to the other site.
 import { dirname } from 'node:path';
 import * as z from 'zod';
-import { serviceUser } from '../../bootstrap/files/data-directory.ts';
+import { serviceUser } from '../../bootstrap/server/data-directory.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { exists, readSavedText } from '../../lib/host/files/disk.ts';
 import { isPresent } from '../../lib/host/files/tree.ts';

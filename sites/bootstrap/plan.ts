@@ -1,14 +1,14 @@
 // Lists all goals of `cfha sites bootstrap`, in the order in which it reaches them. Most goals up to the SELinux labels
 // are shared with `cfha bootstrap`.
 import { executablePath } from '../../region/inventory/paths.ts';
-import type { Goal } from '../../bootstrap/plan/goal.ts';
-import { buildAccessWrittenGoal } from '../../bootstrap/plan/goals/access.ts';
-import { buildDatabasesPresentGoal } from '../../bootstrap/plan/goals/data/databases.ts';
-import { buildInstanceInitialisedGoal } from '../../bootstrap/plan/goals/data/first-instance.ts';
-import { buildFirewallConfiguredGoal } from '../../bootstrap/plan/goals/firewall.ts';
-import * as nodes from '../../bootstrap/plan/goals/nodes.ts';
-import * as server from '../../bootstrap/plan/goals/server.ts';
-import * as provision from '../../bootstrap/plan/goals/storage-and-routes.ts';
+import type { Goal } from '../../bootstrap/engine/goal.ts';
+import { buildAccessWrittenGoal } from '../../bootstrap/server/access-goal.ts';
+import { buildDatabasesPresentGoal } from '../../bootstrap/database/databases-goal.ts';
+import { buildInstanceInitialisedGoal } from '../../bootstrap/database/instance-goal.ts';
+import { buildFirewallConfiguredGoal } from '../../bootstrap/network/goals.ts';
+import * as nodes from '../../bootstrap/hosts/goals.ts';
+import * as server from '../../bootstrap/server/goals.ts';
+import * as provision from '../../bootstrap/storage/goals.ts';
 import type { PairContext } from './context.ts';
 import { isPairBuilt, type PairFacts } from './facts.ts';
 import * as installation from './installation-goals.ts';

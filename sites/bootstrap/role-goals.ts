@@ -1,9 +1,9 @@
 // The goals (desired states) of `cfha sites bootstrap` that start the primary, and make the other site stream from it.
 // No goal promotes, stops or rewinds a server.
 import { executablePath } from '../../region/inventory/paths.ts';
-import type { Command, Goal } from '../../bootstrap/plan/goal.ts';
-import { listProblemsOnNodes, listNodeNames } from '../../bootstrap/plan/goals/nodes.ts';
-import { describePendingSettings } from '../../bootstrap/plan/goals/server.ts';
+import type { Command, Goal } from '../../bootstrap/engine/goal.ts';
+import { listProblemsOnNodes, listNodeNames } from '../../bootstrap/hosts/goals.ts';
+import { describePendingSettings } from '../../bootstrap/server/goals.ts';
 import { siteNames } from '../config/site-name.ts';
 import { lockFile } from '../paths.ts';
 import { startsThroughCheck } from '../rules/host-files.ts';
@@ -12,7 +12,7 @@ import { getMember, lacksData, listPrimaries, type PairFacts } from './facts.ts'
 import { serviceUnit } from './paths.ts';
 import { warnOfRejoin } from '../rules/loss/rejoin-warning.ts';
 import { buildGoalCall } from '../../lib/host/node-calls/call.ts';
-import { reloadCommand } from '../../bootstrap/plan/goals/data/standby-data.ts';
+import { reloadCommand } from '../../bootstrap/database/standby-goals.ts';
 import { cloneSiteCall, followSiteCall } from './node-steps.ts';
 
 /**

@@ -1,15 +1,15 @@
 // cfha sites bootstrap: reads the sites file, inspects the hosts, and checks the preconditions (the preflight). Then
 // the command prints its plan, or changes the hosts until every goal (desired state) is reached.
-import type { GoalLoopOutcome, SideEffects } from '../../bootstrap/apply/goal-loop.ts';
-import { surveyAndInstall } from '../../bootstrap/apply/package-installation.ts';
-import { openRunLog } from '../../bootstrap/apply/run-log.ts';
-import { findUnreachedGoals, reportUnfinished } from '../../bootstrap/apply/run-result.ts';
+import type { GoalLoopOutcome, SideEffects } from '../../bootstrap/engine/goal-loop.ts';
+import { surveyAndInstall } from '../../bootstrap/hosts/packages/installation.ts';
+import { openRunLog } from '../../bootstrap/engine/run-log.ts';
+import { findUnreachedGoals, reportUnfinished } from '../../bootstrap/engine/output/run-result.ts';
 import type { ExitCode } from '../../bootstrap/exit-code.ts';
-import { createCommandSideEffects } from '../../bootstrap/apply/side-effects.ts';
-import { runPreflightAndGoals, type RunSteps } from '../../bootstrap/goal-run.ts';
-import { listSecrets } from '../../bootstrap/secrets.ts';
-import { checkInstalledExecutables } from '../../bootstrap/look/installed-executable.ts';
-import { probeNodes, surveyNodes } from '../../bootstrap/look/preflight-scripts.ts';
+import { createCommandSideEffects } from '../../bootstrap/engine/side-effects.ts';
+import { runPreflightAndGoals, type RunSteps } from '../../bootstrap/engine/goal-run.ts';
+import { listSecrets } from '../../bootstrap/engine/secrets.ts';
+import { checkInstalledExecutables } from '../../bootstrap/hosts/executable/installed-executable.ts';
+import { probeNodes, surveyNodes } from '../../bootstrap/preflight/measure/preflight-scripts.ts';
 import type { Message } from '../../region/messages.ts';
 import { classifyFindings, reportFailedPreflight } from '../../bootstrap/preflight/classified-findings.ts';
 import { listHostFindings } from '../../bootstrap/preflight/findings/hosts.ts';

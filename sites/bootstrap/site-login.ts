@@ -1,7 +1,7 @@
 // `site_login: create`: each site gets an ssh key, and accepts the other site's key from that site's address. A
 // switchover needs this login. The key has a forced command, so it gives no shell (sites/login/answer.ts).
 import { executablePath } from '../../region/inventory/paths.ts';
-import type { Command, Goal } from '../../bootstrap/plan/goal.ts';
+import type { Command, Goal } from '../../bootstrap/engine/goal.ts';
 import { buildGoalCall } from '../../lib/host/node-calls/call.ts';
 import { findOtherSite, siteNames, type SiteName } from '../config/site-name.ts';
 import type { PairContext } from './context.ts';

@@ -1,16 +1,21 @@
 // cfha upgrade-cfha: installs this cfha executable on one node after the other. After each node, the command checks for
 // some seconds that the region or the pair stays healthy.
-import type { Goal } from '../../bootstrap/plan/goal.ts';
+import type { Goal } from '../../bootstrap/engine/goal.ts';
 import { describeRegion } from '../../region/file/schema.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
-import { reachGoals, type GoalLoopOutcome, type SideEffects } from '../../bootstrap/apply/goal-loop.ts';
-import { findUnreachedGoals, printOffers, printPlan, reportUnfinished } from '../../bootstrap/apply/run-result.ts';
+import { reachGoals, type GoalLoopOutcome, type SideEffects } from '../../bootstrap/engine/goal-loop.ts';
+import {
+  findUnreachedGoals,
+  printOffers,
+  printPlan,
+  reportUnfinished,
+} from '../../bootstrap/engine/output/run-result.ts';
 import type { ExitCode } from '../../bootstrap/exit-code.ts';
 import { recordComparisons } from '../../bootstrap/fencing/comparison.ts';
 import type { Facts } from '../../bootstrap/look/facts.ts';
 import { isNote, isPreflightWarningCode, type Message } from '../../region/messages.ts';
 import { classifyFindings, reportFailedPreflight } from '../../bootstrap/preflight/classified-findings.ts';
-import { lockIdleNodes } from '../../bootstrap/procedure/guard.ts';
+import { lockIdleNodes } from '../../bootstrap/engine/procedure-guard.ts';
 import type { BootstrapRunContext } from '../../bootstrap/request.ts';
 import { separateOffers } from '../../bootstrap/defaults/offers.ts';
 

@@ -1,7 +1,12 @@
 // Runs `cfha stop`, `cfha start` and `cfha remove`. Each plans from the state of the nodes, and has only steps that are
 // safe to repeat.
 import { dirname, resolve } from 'node:path';
-import { describeLockFailure, findLockedNode, lockNodes, warnInPlaceOfLock } from '../../bootstrap/nodes-lock.ts';
+import {
+  describeLockFailure,
+  findLockedNode,
+  lockNodes,
+  warnInPlaceOfLock,
+} from '../../bootstrap/engine/nodes-lock.ts';
 import { readRegionSpec } from '../../region/file/file-without-passwords.ts';
 import { getCurrentChange } from '../../lib/changes/current.ts';
 import { performChange, type ChangeOptions, type ChangeTerminal, type Proposal } from '../../lib/command/change.ts';

@@ -1,6 +1,6 @@
 // cfha stop: Pacemaker stops PostgreSQL while all nodes are members, so it promotes and fences none. Only then the
 // cluster stops.
-import { findUnfinishedProcedure } from '../../bootstrap/procedure/guard.ts';
+import { findUnfinishedProcedure } from '../../bootstrap/engine/procedure-guard.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { findNode, getAttribute, isPrimary, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { disableCloneArgv } from '../../lib/pacemaker/clone-resource.ts';

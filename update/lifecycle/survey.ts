@@ -1,6 +1,6 @@
 // Reads the state of a region whose cluster may be stopped, and whose nodes may be off.
-import { readRecordArgv } from '../../bootstrap/procedure/record-file.ts';
-import { removalFile, removalSchema, type Removal } from '../../bootstrap/procedure/removal-record.ts';
+import { readRecordArgv } from '../../node/procedure/record-file.ts';
+import { removalFile, removalSchema, type Removal } from '../../node/procedure/removal-record.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { findLastLine, type Hosts } from '../../lib/host/hosts.ts';
 import type { NodeCall } from '../../lib/host/node-calls/call.ts';

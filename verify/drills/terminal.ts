@@ -1,5 +1,5 @@
 // Hands drills and their undoing to the front end of all changes, for a region and for a pair of sites.
-import { describeLockFailure, findLockedNode, lockNodes } from '../../bootstrap/nodes-lock.ts';
+import { describeLockFailure, findLockedNode, lockNodes } from '../../bootstrap/engine/nodes-lock.ts';
 import { getCurrentChange } from '../../lib/changes/current.ts';
 import {
   performChange,

@@ -1,6 +1,6 @@
 // cfha verify for a region: runs the drills, lists them, or undoes the failures that an interrupted run has left.
 import type { ChangeOptions } from '../../lib/command/change.ts';
-import { findDrift, type Differences } from '../../bootstrap/apply/drift.ts';
+import { findDrift, type Differences } from '../../bootstrap/engine/drift.ts';
 import type { RegionFile } from '../../region/file/region-file.ts';
 import { listAgentParameters, type RegionSpec } from '../../region/file/schema.ts';
 import { connectHosts, selectConnectionMode, type Connections } from '../../lib/host/connections.ts';

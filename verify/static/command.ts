@@ -1,5 +1,5 @@
 // cfha verify --static: runs the read-only checks of a region.
-import { findDrift } from '../../bootstrap/apply/drift.ts';
+import { findDrift } from '../../bootstrap/engine/drift.ts';
 import { dirname, resolve } from 'node:path';
 import { waitAloud } from '../../lib/command/patience.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';

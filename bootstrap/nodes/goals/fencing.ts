@@ -13,13 +13,13 @@ import {
   findCibDifferences,
   findDeadtimeDifferences,
   findFencingLevelDifferences,
-} from '../../plan/cib/configuration-differences.ts';
-import { buildDesiredConfiguration } from '../../plan/cib/desired-configuration.ts';
-import type { CibDifference } from '../../plan/cib/difference.ts';
-import type { Command, Goal } from '../../plan/goal.ts';
-import { listCibUpdateCommands } from '../../plan/goals/configuration.ts';
-import { listNodeNames } from '../../plan/goals/nodes.ts';
-import { copyClusterFileCommand } from '../../plan/goals/replacement.ts';
+} from '../../cluster/cib/configuration-differences.ts';
+import { buildDesiredConfiguration } from '../../cluster/cib/desired-configuration.ts';
+import type { CibDifference } from '../../cluster/cib/difference.ts';
+import type { Command, Goal } from '../../engine/goal.ts';
+import { listCibUpdateCommands } from '../../cluster/cib/goals.ts';
+import { listNodeNames } from '../../hosts/goals.ts';
+import { copyClusterFileCommand } from './replacement.ts';
 import type { StepContext } from './step.ts';
 
 export function requireConfiguration(

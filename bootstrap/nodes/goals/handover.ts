@@ -5,11 +5,11 @@ import { formatReaders, parseReaders, readersAttribute } from '../../../lib/pace
 import { isSynchronousStatus } from '../../../meta/attributes.ts';
 import { executablePath } from '../../../region/inventory/paths.ts';
 import { findClusterFacts, getHostFacts, type Facts } from '../../look/facts.ts';
-import type { Goal } from '../../plan/goal.ts';
-import { buildJobsInstalledGoal } from '../../plan/goals/jobs.ts';
-import { buildMonitoringRunningGoals } from '../../plan/goals/monitoring.ts';
-import { buildExecutableInstalledGoal } from '../../plan/goals/nodes.ts';
-import { findPrimary } from '../../plan/goals/region.ts';
+import type { Goal } from '../../engine/goal.ts';
+import { buildJobsInstalledGoal } from '../../services/jobs-goal.ts';
+import { buildMonitoringRunningGoals } from '../../services/monitoring-goal.ts';
+import { buildExecutableInstalledGoal } from '../../hosts/goals.ts';
+import { findPrimary } from '../../cluster/health/goals.ts';
 import {
   buildStreamingGoal,
   lackUnless,

@@ -10,31 +10,31 @@ import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import { hostAuthArgv, nodeAddArgv } from '../../../lib/pacemaker/pcs.ts';
 import { attributes } from '../../../meta/attributes.ts';
 import type { RegionContext } from '../../context.ts';
-import { moveHostCall } from '../../files/hosts-file.ts';
+import { moveHostCall } from '../../hosts/hosts-file.ts';
 import { listCorosyncTimeouts } from '../../../region/inventory/corosync-timeouts.ts';
 import { removalMarkerPath } from '../../../region/inventory/paths.ts';
 import { findReplicationAddress } from '../../../region/inventory/virtual-ips.ts';
 import { findClusterFacts, getHostFacts, type Facts, type HostFacts } from '../../look/facts.ts';
-import type { Command, Goal } from '../../plan/goal.ts';
-import { buildAccessWrittenGoal } from '../../plan/goals/access.ts';
+import type { Command, Goal } from '../../engine/goal.ts';
+import { buildAccessWrittenGoal } from '../../server/access-goal.ts';
 import {
   buildCorosyncTimeoutsGoal,
   buildNodesAuthenticatedGoal,
   listHaclusterLoginCommands,
-} from '../../plan/goals/cluster.ts';
-import { buildQuorumDevicePresentGoals } from '../../plan/goals/corosync/quorum-device.ts';
-import { listBaseBackupCommands } from '../../plan/goals/data/standby-data.ts';
-import { buildFirewallConfiguredGoal } from '../../plan/goals/firewall.ts';
+} from '../../cluster/goals.ts';
+import { buildQuorumDevicePresentGoals } from '../../cluster/corosync/quorum-device-goals.ts';
+import { listBaseBackupCommands } from '../../database/standby-goals.ts';
+import { buildFirewallConfiguredGoal } from '../../network/goals.ts';
 import {
   buildExecutableInstalledGoal,
   buildPasswordFilesInstalledGoal,
   buildPcsdRunningGoal,
   listNodeNames,
   requireOnEachNode,
-} from '../../plan/goals/nodes.ts';
-import { findPrimary } from '../../plan/goals/region.ts';
-import { removeCibCommand } from '../../plan/goals/replacement.ts';
-import { listGoals } from '../../plan/plan.ts';
+} from '../../hosts/goals.ts';
+import { findPrimary } from '../../cluster/health/goals.ts';
+import { removeCibCommand } from './replacement.ts';
+import { listGoals } from '../../plan.ts';
 import { findByName, hasOtherAddress, includesNode, isChanging, isPresent } from '../change.ts';
 import { buildFenceableGoal, buildFencingLevelsGoal, listFencePasswordCopies } from './fencing.ts';
 import { buildNodeListGoal, readNodeList } from './node-list.ts';
@@ -48,7 +48,7 @@ import {
   type StepContext,
 } from './step.ts';
 import { buildRolesGoal } from './roles.ts';
-import { buildArchiveGoalsBeforeInstance } from '../../plan/goals/archive.ts';
+import { buildArchiveGoalsBeforeInstance } from '../../backup/archive/goals.ts';
 import { listPurgeCommands } from './purge.ts';
 
 export function listJoinGoals(step: StepContext): Goal[] {

@@ -2,7 +2,7 @@
 import { getOwn } from '../../../lib/own-property.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import { findClusterFacts, type Facts } from '../../look/facts.ts';
-import type { Goal } from '../../plan/goal.ts';
+import type { Goal } from '../../engine/goal.ts';
 import type { RegionSpec } from '../../../region/file/schema.ts';
 import { findPromotedNode, includesNode, isChanging } from '../change.ts';
 import { relistCall } from '../relisting.ts';

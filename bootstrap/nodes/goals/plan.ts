@@ -1,7 +1,7 @@
 // Lists the goals of a change of the nodes, in their order.
 import type { RegionContext } from '../../context.ts';
 import type { Facts } from '../../look/facts.ts';
-import type { Goal } from '../../plan/goal.ts';
+import type { Goal } from '../../engine/goal.ts';
 import { findByName, type NodeChange, type NodeStep } from '../change.ts';
 import { listJoinGoals } from './join.ts';
 import { listLeaveGoals } from './leave.ts';

@@ -1,12 +1,12 @@
 // The goal that a removed node is out of service.
 import type { RegionContext } from '../../context.ts';
-import { jobFilePaths } from '../../files/jobs.ts';
+import { jobFilePaths } from '../../services/jobs.ts';
 import { removalMarkerPath } from '../../../region/inventory/paths.ts';
 import { getHostFacts } from '../../look/facts.ts';
-import type { Goal } from '../../plan/goal.ts';
+import type { Goal } from '../../engine/goal.ts';
 import { retireCall } from '../retirement.ts';
 import { buildUninterruptedCall, lackUnless } from './step.ts';
-import { archiveFilePaths } from '../../files/wal-archive.ts';
+import { archiveFilePaths } from '../../backup/archive/files.ts';
 import { repositoryFiles, withdrawAccessArgv } from '../../../region/repository/repository.ts';
 
 export function buildRetiredGoal({ layout }: RegionContext, node: string): Goal {

@@ -1,6 +1,6 @@
 // Gives a node its role before it joins, or before it replaces a primary that leaves.
-import { findNodeRoleDifferences } from '../../plan/cib/role-differences.ts';
-import type { Goal } from '../../plan/goal.ts';
+import { findNodeRoleDifferences } from '../../cluster/cib/role-differences.ts';
+import type { Goal } from '../../engine/goal.ts';
 import { requireConfiguration } from './fencing.ts';
 import { selectNodes, type StepContext } from './step.ts';
 

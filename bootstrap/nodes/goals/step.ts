@@ -7,10 +7,10 @@ import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import { attributes } from '../../../meta/attributes.ts';
 import type { RegionContext } from '../../context.ts';
 import { findClusterFacts, type Facts } from '../../look/facts.ts';
-import type { Command, Goal } from '../../plan/goal.ts';
-import { buildRegionHealthyGoal } from '../../plan/goals/region.ts';
+import type { Command, Goal } from '../../engine/goal.ts';
+import { buildRegionHealthyGoal } from '../../cluster/health/goals.ts';
 import { isChanging, type NodeChange } from '../change.ts';
-import { findReaderProblems } from '../../plan/reader-health.ts';
+import { findReaderProblems } from '../../cluster/health/reader-health.ts';
 
 export type StepContext = {
   /** The node that joins or leaves. */

@@ -8,7 +8,7 @@ import type { Facts } from '../../look/facts.ts';
 import { listClientHostNames, type RegionSpec } from '../../../region/file/schema.ts';
 import type { Message } from '../../../region/messages.ts';
 import type { LocateKey } from './settings/settings.ts';
-import { hasRegionData, mergeHostAccess } from '../../files/host-access.ts';
+import { hasRegionData, mergeHostAccess } from '../../server/host-access.ts';
 import { listRolesAdmittedWithoutTls } from '../../../region/access/conflicts.ts';
 import { listRegionRules } from '../../../region/access/region-rules.ts';
 

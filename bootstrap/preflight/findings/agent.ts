@@ -7,8 +7,8 @@ import { parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
 import type { RegionContext } from '../../context.ts';
 import { findClusterFacts, type Facts } from '../../look/facts.ts';
 import type { Message } from '../../../region/messages.ts';
-import { findPresentOperation } from '../../plan/cib/configuration-differences.ts';
-import { buildDesiredConfiguration } from '../../plan/cib/desired-configuration.ts';
+import { findPresentOperation } from '../../cluster/cib/configuration-differences.ts';
+import { buildDesiredConfiguration } from '../../cluster/cib/desired-configuration.ts';
 import { operationsWithTimeoutKey, type TimedOperation } from '../../../region/file/schema/agent.ts';
 import type { RegionSpec } from '../../../region/file/schema.ts';
 

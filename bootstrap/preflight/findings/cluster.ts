@@ -11,9 +11,9 @@ import {
   type Facts,
   type HostFacts,
 } from '../../look/facts.ts';
-import { isRegionCluster } from '../../plan/goals/cluster.ts';
-import { findResourcesWithOtherAgent } from '../../plan/cib/configuration-differences.ts';
-import { buildDesiredConfiguration, hasPostgresResource } from '../../plan/cib/desired-configuration.ts';
+import { isRegionCluster } from '../../cluster/goals.ts';
+import { findResourcesWithOtherAgent } from '../../cluster/cib/configuration-differences.ts';
+import { buildDesiredConfiguration, hasPostgresResource } from '../../cluster/cib/desired-configuration.ts';
 import type { Message } from '../../../region/messages.ts';
 import { isPostgresAgent } from '../../../meta/agent-names.ts';
 

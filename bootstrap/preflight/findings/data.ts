@@ -4,7 +4,7 @@ import { formatSize, parseSize } from '../../../lib/units/size.ts';
 import type { RegionContext } from '../../context.ts';
 import type { DataFacts, Facts, HostFacts } from '../../look/facts.ts';
 import type { NodeLayout } from '../../../region/inventory/node-layout.ts';
-import type { DiskSpace } from '../../look/probe.ts';
+import type { DiskSpace } from '../measure/probe.ts';
 import type { Message } from '../../../region/messages.ts';
 import { type RegionSpec } from '../../../region/file/schema.ts';
 

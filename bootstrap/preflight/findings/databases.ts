@@ -1,7 +1,7 @@
 // Findings about databases that bootstrap cannot correct: missing packages of extensions, an encoding or locale that
 // differs from the region file, and what ManageIQ needs.
 import { getOwn } from '../../../lib/own-property.ts';
-import { findOwnerSuperuserKey, listDatabases } from '../../files/roles.ts';
+import { findOwnerSuperuserKey, listDatabases } from '../../database/roles.ts';
 import type { RegionContext } from '../../context.ts';
 import type { Facts, HostFacts } from '../../look/facts.ts';
 import type { Message } from '../../../region/messages.ts';

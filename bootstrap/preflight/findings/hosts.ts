@@ -9,8 +9,8 @@ import {
   findMissingSoftware,
   listMissingPackages,
   type MissingSoftware,
-} from '../../survey/packages.ts';
-import type { Survey } from '../../survey/survey.ts';
+} from '../../hosts/packages/packages.ts';
+import type { Survey } from '../../hosts/survey.ts';
 import { listFenceDevices } from '../../../region/inventory/fence-devices.ts';
 
 export type SurveyResult = Survey | { readonly unreachable: string } | { readonly notRoot: string };

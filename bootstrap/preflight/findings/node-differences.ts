@@ -4,11 +4,11 @@ import { getOwn } from '../../../lib/own-property.ts';
 import { supportedVersionsText } from '../../../lib/postgres/versions.ts';
 import { defaultTokenMs, listCorosyncTimeouts } from '../../../region/inventory/corosync-timeouts.ts';
 import type { Facts } from '../../look/facts.ts';
-import { calculateMinimumClockSkew, type ClockOffset } from '../../look/clocks.ts';
+import { calculateMinimumClockSkew, type ClockOffset } from '../../hosts/clocks.ts';
 import { listFenceAgents } from '../../../region/inventory/fence-devices.ts';
 import type { Message } from '../../../region/messages.ts';
 import type { RegionSpec } from '../../../region/file/schema.ts';
-import type { Survey } from '../../survey/survey.ts';
+import type { Survey } from '../../hosts/survey.ts';
 import { listFenceDeviceFindings } from './fencing/devices.ts';
 
 type SurveyWithHost = Survey & { readonly host: string };

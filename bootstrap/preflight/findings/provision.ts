@@ -2,9 +2,9 @@
 import { getOwn } from '../../../lib/own-property.ts';
 import type { RegionContext } from '../../context.ts';
 import type { HostFacts } from '../../look/facts.ts';
-import { listMounts } from '../../files/storage.ts';
+import { listMounts } from '../../storage/mounts.ts';
 import type { Message } from '../../../region/messages.ts';
-import { listWalVolumeFindings } from '../../wal-volume/findings.ts';
+import { listWalVolumeFindings } from '../../storage/wal-volume/findings.ts';
 
 export function listStorageAndMountFindings(
   { spec, layout }: RegionContext,

@@ -5,8 +5,8 @@ import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import type { RegionContext } from '../../context.ts';
 import { findClusterFacts, type Facts, type HostFacts } from '../../look/facts.ts';
 import type { Message } from '../../../region/messages.ts';
-import { isRegionCluster } from '../../plan/goals/cluster.ts';
-import { findPrimary } from '../../plan/goals/region.ts';
+import { isRegionCluster } from '../../cluster/goals.ts';
+import { findPrimary } from '../../cluster/health/goals.ts';
 
 /** Returns why the node cannot be replaced now. */
 export function listReplacementFindings(context: RegionContext, facts: Facts): Message[] {

@@ -3,9 +3,9 @@
 import { getOwn } from '../../../lib/own-property.ts';
 import { estimateMemoryDemand } from '../../../lib/postgres/settings/memory.ts';
 import { formatSize, parseSize } from '../../../lib/units/size.ts';
-import type { Capacity } from '../../survey/capacity.ts';
+import type { Capacity } from '../../hosts/capacity.ts';
 import type { Facts } from '../../look/facts.ts';
-import { deriveMemorySettings } from '../../memory/settings.ts';
+import { deriveMemorySettings } from '../../server/memory/settings.ts';
 import type { Message } from '../../../region/messages.ts';
 import { type RegionSpec } from '../../../region/file/schema.ts';
 

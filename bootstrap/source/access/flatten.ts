@@ -1,7 +1,7 @@
 // Turns an old server's pg_hba.conf or pg_ident.conf into single lines that need no other file, and that mean the same
 // in each version.
 import { splitEntries, splitFields, type Token } from '../../../region/access/access-tokens.ts';
-import { flattenRules, formatToken, type FileReader } from '../../outer-settings/flattening.ts';
+import { flattenRules, formatToken, type FileReader } from '../../adoption/outer-settings/flattening.ts';
 import type { ServerFiles } from './server-files.ts';
 
 async function listIncluded(files: ServerFiles, directive: string, target: string): Promise<readonly string[]> {

@@ -1,5 +1,5 @@
 // Selects the changes of settings that the region file has not asked for. Pure.
-import type { Values } from '../../setting-changes/former-server.ts';
+import type { Values } from '../../server/setting-changes/former-server.ts';
 import type { SettingChange } from '../../../region/messages.ts';
 import type { RegionContext } from '../../context.ts';
 import { deriveCarryRules } from '../physical/settings.ts';

@@ -9,10 +9,10 @@ import { listRegionRules } from '../../../region/access/region-rules.ts';
 import { usesTls } from '../../../region/file/schema.ts';
 import { certificateFilePath } from '../../../region/inventory/paths.ts';
 import type { RegionContext } from '../../context.ts';
-import { listPortOpenings } from '../../files/network/port-openings.ts';
-import { listRolePasswords, listRoles } from '../../files/roles.ts';
+import { listPortOpenings } from '../../network/port-openings.ts';
+import { listRolePasswords, listRoles } from '../../database/roles.ts';
 import { parseRules } from '../access/old-access.ts';
-import { listDatabases } from '../../files/roles.ts';
+import { listDatabases } from '../../database/roles.ts';
 import type { Picture, Role } from './picture.ts';
 
 const wantedRoleSchema = z.object({

@@ -8,7 +8,7 @@ import { parseConninfo } from '../../../lib/postgres/client/conninfo.ts';
 import type { InventoryDepth } from './inventory-sql.ts';
 import { expectSuccess, tryProgram, type ProgramOptions } from './programs.ts';
 import { formatSessionOptions } from '../../../lib/postgres/client/session-settings.ts';
-import { formatPrivateConnection } from '../../files/private-socket.ts';
+import { formatPrivateConnection } from '../../database/private-socket.ts';
 import { parseJson } from '../../../lib/json.ts';
 
 /** The new PostgreSQL instance while bootstrap is still creating it. */

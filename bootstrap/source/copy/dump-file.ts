@@ -4,7 +4,7 @@ import { deleteFile } from '../../../lib/host/files/disk.ts';
 import { continueAs } from '../../../lib/host/identity.ts';
 import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
 import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
-import { findSocketDirectory } from '../../files/private-socket.ts';
+import { findSocketDirectory } from '../../database/private-socket.ts';
 import { privateServerSchema, runSql, splitLines, toPrivateClient } from './clients.ts';
 import { runProgram, writePrivateFile } from './programs.ts';
 import { openAndContinueAs, reserveSourceFile } from './source-files.ts';

@@ -4,7 +4,7 @@ import { findUser } from '../../../lib/host/identity.ts';
 import { callWith } from '../../../lib/host/node-calls/call.ts';
 import { OperationalError, type Exec } from '../../../lib/host/processes/exec.ts';
 import type { RegionContext } from '../../context.ts';
-import { serviceUser } from '../../files/data-directory.ts';
+import { serviceUser } from '../../server/data-directory.ts';
 import { tryClient, type Client } from './clients.ts';
 import { dumpFileExtensionsCall } from './dump-file.ts';
 import { inspectTarCall } from '../physical/tar-inspection.ts';

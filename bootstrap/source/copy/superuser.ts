@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
 import { requireUser, asUserArgv } from '../../../lib/host/identity.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
-import { serviceUser } from '../../files/data-directory.ts';
+import { serviceUser } from '../../server/data-directory.ts';
 import { privateServerSchema, toPrivateClient, tryClient } from './clients.ts';
 import { describeFailure, expectSuccess, runProgram, tryProgram } from './programs.ts';
 import { remarksSchema } from './remarks.ts';

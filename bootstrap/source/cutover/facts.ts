@@ -5,7 +5,7 @@ import type { FollowerRecord } from '../../../node/follower/record.ts';
 import { judgeStream, type Stream } from '../../../node/follower/stream.ts';
 import type { RegionContext } from '../../context.ts';
 import type { Facts } from '../../look/facts.ts';
-import { isManagedByPacemaker } from '../../plan/goals/data/standby-data.ts';
+import { isManagedByPacemaker } from '../../database/standby-goals.ts';
 
 /** Throws for a region file without `postgres.source.clone`. */
 export function getLogin({ spec, passwords }: RegionContext): Login {

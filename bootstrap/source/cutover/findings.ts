@@ -6,7 +6,7 @@ import { nameSlot } from '../../../node/follower/record.ts';
 import type { Message } from '../../../region/messages.ts';
 import type { RegionContext } from '../../context.ts';
 import type { Facts } from '../../look/facts.ts';
-import { listNodeNames } from '../../plan/goals/nodes.ts';
+import { listNodeNames } from '../../hosts/goals.ts';
 import { goBackCommand, openReadOnlyCommand } from '../shutdown/bar.ts';
 import {
   findOldServer,
@@ -19,7 +19,7 @@ import {
 } from './facts.ts';
 import { findFollowerProblem } from './follow-goals.ts';
 import { quoted } from '../../../lib/host/processes/shell.ts';
-import { isManagedByPacemaker } from '../../plan/goals/data/standby-data.ts';
+import { isManagedByPacemaker } from '../../database/standby-goals.ts';
 
 /** `remedy` has no full stop. */
 const refuse = (because: string, remedy: string): Message[] => [{ code: 'MOVE_REFUSED', because, remedy }];

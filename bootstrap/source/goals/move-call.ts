@@ -1,6 +1,6 @@
 // Builds the commands whose calls answer with remarks.
 import { buildGoalCall, parseCallAnswer, type NodeCall } from '../../../lib/host/node-calls/call.ts';
-import type { Command } from '../../plan/goal.ts';
+import type { Command } from '../../engine/goal.ts';
 import type { Remark } from '../copy/remarks.ts';
 import { listRemarkNotes } from '../findings/move-notes.ts';
 

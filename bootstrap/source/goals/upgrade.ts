@@ -2,12 +2,12 @@
 import { buildGoalCall, parseCallAnswer } from '../../../lib/host/node-calls/call.ts';
 import type { ServerSettings } from '../../../lib/postgres/second-server/settings.ts';
 import type { RegionContext } from '../../context.ts';
-import { serviceUser } from '../../files/data-directory.ts';
+import { serviceUser } from '../../server/data-directory.ts';
 import { checkUpgradeCall } from '../upgrade/check.ts';
 import { copyOldDataCall, unpackUpgradeCall, upgradeCopyCall } from '../upgrade/copy.ts';
 import type { UpgradeSource } from '../upgrade/old-database.ts';
 import { listRemarkNotes } from '../findings/move-notes.ts';
-import type { Command } from '../../plan/goal.ts';
+import type { Command } from '../../engine/goal.ts';
 
 /** The value of `postgres.source.upgrade`. */
 type UpgradeKey = UpgradeSource & { readonly settings?: ServerSettings | undefined };

@@ -8,7 +8,7 @@ import { continueAs } from '../../../lib/host/identity.ts';
 import { callWith, defineNodeCall } from '../../../lib/host/node-calls/call.ts';
 import { OperationalError, type Exec } from '../../../lib/host/processes/exec.ts';
 import { listVersionDirectories } from '../../../node/data/places.ts';
-import { serviceUser } from '../../files/data-directory.ts';
+import { serviceUser } from '../../server/data-directory.ts';
 import { decodeName, listDatabases, tryScript, trySql, type Client } from '../copy/clients.ts';
 import { databaseRemarksSql, serverRemarksSql } from '../copy/inventory-sql.ts';
 import { findTablespaceObstacle } from '../physical/clone.ts';

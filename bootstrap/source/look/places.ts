@@ -6,7 +6,7 @@ import { callNode, type Hosts } from '../../../lib/host/hosts.ts';
 import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
 import { measureFileSystem } from '../../../node/facts/file-system.ts';
 import type { RegionContext } from '../../context.ts';
-import { serviceUser } from '../../files/data-directory.ts';
+import { serviceUser } from '../../server/data-directory.ts';
 import { tryProgram } from '../copy/programs.ts';
 import { canHoldTablespace } from '../copy/tablespaces.ts';
 import { placeSchema, type Place } from './placement-facts.ts';

@@ -11,13 +11,13 @@ import { formatConninfo } from '../../../lib/postgres/client/conninfo.ts';
 import { parsePidFile } from '../../../lib/postgres/server/pidfile.ts';
 import { UnreadableSettings } from '../../../lib/postgres/settings/config-files.ts';
 import type { RegionContext } from '../../context.ts';
-import { serviceUser } from '../../files/data-directory.ts';
+import { serviceUser } from '../../server/data-directory.ts';
 import { decodeName, type Client } from '../copy/clients.ts';
 import { dumpFileExtensionsCall } from '../copy/dump-file.ts';
 import { tryProgram } from '../copy/programs.ts';
 import { buildSourceTest, sourceTestSchema, type SourceTest } from '../copy/source-problem.ts';
-import { listMissingExtensions } from '../../look/host/call.ts';
-import { checkSettings, settingCheckSchema, settingTestSchema } from '../../look/setting-test.ts';
+import { listMissingExtensions } from '../../look/call.ts';
+import { checkSettings, settingCheckSchema, settingTestSchema } from '../../server/setting-test.ts';
 import { askPsql, readStoredSettings } from './answers.ts';
 import {
   nodeSourceSupportSchema,

@@ -12,7 +12,7 @@ import {
   listLibraryDirectories,
 } from '../../../lib/postgres/second-server/installation.ts';
 import { listTablespaceLinks } from '../../../node/data/places.ts';
-import { serviceUser } from '../../files/data-directory.ts';
+import { serviceUser } from '../../server/data-directory.ts';
 import { trySql, type Client } from '../copy/clients.ts';
 import { listLosses, listRemarks, readBoth, readInventory, type Inventory } from '../copy/comparison.ts';
 import type { InventoryDepth } from '../copy/inventory-sql.ts';

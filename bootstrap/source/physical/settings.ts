@@ -4,7 +4,7 @@ import { parseConfigText } from '../../../lib/postgres/settings/config-text.ts';
 import { recordOf } from '../../../lib/record-schema.ts';
 import type { RegionContext } from '../../context.ts';
 import { reservedSettings } from '../../../region/file/schema/settings.ts';
-import { formatServerSettings } from '../../files/server-settings.ts';
+import { formatServerSettings } from '../../server/server-settings.ts';
 
 /** The places of the source's files, which mean nothing in the region. */
 const paths = [

@@ -4,20 +4,20 @@ import { callNode } from '../../../lib/host/hosts.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { quoted } from '../../../lib/host/processes/shell.ts';
 import { isPreflightWarningCode, type Message } from '../../../region/messages.ts';
-import { reportUnfinished } from '../../apply/run-result.ts';
+import { reportUnfinished } from '../../engine/output/run-result.ts';
 import type { ExitCode } from '../../exit-code.ts';
-import { serviceUser } from '../../files/data-directory.ts';
-import { formatPrivateConnection } from '../../files/private-socket.ts';
-import type { RunSteps } from '../../goal-run.ts';
+import { serviceUser } from '../../server/data-directory.ts';
+import { formatPrivateConnection } from '../../database/private-socket.ts';
+import type { RunSteps } from '../../engine/goal-run.ts';
 import type { Facts } from '../../look/facts.ts';
-import type { Command } from '../../plan/goal.ts';
-import { listNodeNames } from '../../plan/goals/nodes.ts';
+import type { Command } from '../../engine/goal.ts';
+import { listNodeNames } from '../../hosts/goals.ts';
 import {
   classifyFindings,
   reportFailedPreflight,
   type ClassifiedFindings,
 } from '../../preflight/classified-findings.ts';
-import { lockIdleNodes } from '../../procedure/guard.ts';
+import { lockIdleNodes } from '../../engine/procedure-guard.ts';
 import type { BootstrapRunContext } from '../../request.ts';
 import { listDifferenceFindings, type Difference } from '../comparison/difference.ts';
 import { askDifferences, buildComparison } from '../comparison/request.ts';

@@ -30,7 +30,7 @@ import { upgradeSchema } from './new-server.ts';
 import { findOldDatabase, readControlValue, upgradeSourceSchema, type OldDatabase } from './old-database.ts';
 import { innerName, withWorkspace } from './workspace.ts';
 import { continueAs } from '../../../lib/host/identity.ts';
-import { serviceUser } from '../../files/data-directory.ts';
+import { serviceUser } from '../../server/data-directory.ts';
 import { saveSettled, settleByVersion } from '../indexes/order.ts';
 
 /** Returns the directory within the unfinished instance that holds the copy of the source. */

@@ -15,7 +15,7 @@ import { OperationalError, type Exec } from '../../../lib/host/processes/exec.ts
 import { readLayout } from '../../../node/data/layout.ts';
 import { measureFileSystem } from '../../../node/facts/file-system.ts';
 import type { RegionContext } from '../../context.ts';
-import { serviceUser } from '../../files/data-directory.ts';
+import { serviceUser } from '../../server/data-directory.ts';
 import { describeFailure, tryProgram } from '../copy/programs.ts';
 import { checkUpgradeCall } from './check.ts';
 import { upgradeSchema } from './new-server.ts';

@@ -10,7 +10,7 @@ import { callWith } from '../../../lib/host/node-calls/call.ts';
 import { OperationalError, type Argv, type Exec } from '../../../lib/host/processes/exec.ts';
 import { startLockHolder } from '../../../lib/host/processes/long-running.ts';
 import { confineArgv } from '../../../lib/postgres/second-server/confinement.ts';
-import { serviceUser } from '../../files/data-directory.ts';
+import { serviceUser } from '../../server/data-directory.ts';
 import { runProgram, tryProgram, type ProgramOptions } from '../copy/programs.ts';
 import { oldDatabaseCall, type OldDatabase, type Run, type UpgradeSource } from './old-database.ts';
 

@@ -21,7 +21,7 @@ export function findResourceIdProblems(top: UntypedMapping): Problem[] {
 
 /**
  * Returns the resource ids of the region file, or their defaults. The ids must match those in
- * region/inventory/virtual-ips.ts and in bootstrap/plan/cib/desired-configuration.ts.
+ * region/inventory/virtual-ips.ts and in bootstrap/cluster/cib/desired-configuration.ts.
  */
 function listResourceIds(top: UntypedMapping): readonly ResourceId[] {
   const ids = toMapping(toMapping(top['cluster'])['resources']);

@@ -1,5 +1,5 @@
 // Plans the rolling update of a pair. Throws `OperationalError` for a refusal, and changes nothing.
-import type { Procedure } from '../../../bootstrap/procedure/record.ts';
+import type { Procedure } from '../../../node/procedure/record.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import type { TransactionNotes, TransactionOptions } from '../../../lib/postgres/transactions/long.ts';
 import { findVersionRefusal } from '../../../lib/postgres/versions.ts';

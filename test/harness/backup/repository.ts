@@ -10,7 +10,7 @@ import {
   buildArchivingProvedGoal,
   buildRepositoryConfiguredGoal,
   buildStanzaCreatedGoal,
-} from '../../../bootstrap/repository/goals.ts';
+} from '../../../bootstrap/backup/repository/goals.ts';
 import { findRepository, repositoryFiles } from '../../../region/repository/repository.ts';
 import { regionBackupSchema } from '../../../region/file/schema/repository.ts';
 import { collectArchiveFindings } from '../../../bootstrap/restore/preflight.ts';

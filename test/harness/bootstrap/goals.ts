@@ -1,17 +1,17 @@
 // The parts of cfha bootstrap that bring a database, played on this host.
-import { inspectSource } from '../../../bootstrap/look/preflight-scripts.ts';
-import { buildProbeRequest, probeCall } from '../../../bootstrap/look/probe.ts';
+import { inspectSource } from '../../../bootstrap/preflight/measure/preflight-scripts.ts';
+import { buildProbeRequest, probeCall } from '../../../bootstrap/preflight/measure/probe.ts';
 import { callWith } from '../../../lib/host/node-calls/call.ts';
-import type { Command } from '../../../bootstrap/plan/goal.ts';
-import { buildInstanceInitialisedGoal } from '../../../bootstrap/plan/goals/data/first-instance.ts';
-import { startServerArgv } from '../../../bootstrap/plan/goals/data/standby-data.ts';
+import type { Command } from '../../../bootstrap/engine/goal.ts';
+import { buildInstanceInitialisedGoal } from '../../../bootstrap/database/instance-goal.ts';
+import { startServerArgv } from '../../../bootstrap/database/standby-goals.ts';
 import { listSourceContentFindings } from '../../../bootstrap/source/findings/source.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
 import { localExec } from '../../../lib/host/processes/local.ts';
 import { isSentence } from './findings.ts';
 import { contextOf, describeMessage, drift, must, reach } from './server.ts';
 import { oldData, type Move } from './source.ts';
-import { compareSourceSettings } from '../../../bootstrap/setting-changes/preflight.ts';
+import { compareSourceSettings } from '../../../bootstrap/server/setting-changes/preflight.ts';
 import { listSourceDifferences } from '../../../bootstrap/source/comparison/request.ts';
 import type { Message } from '../../../region/messages.ts';
 

@@ -1,16 +1,16 @@
 // One real server that the goals of cfha bootstrap create and change, and its clients.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { reachGoals, type GoalLoopOutcome, type SideEffects } from '../../../bootstrap/apply/goal-loop.ts';
+import { reachGoals, type GoalLoopOutcome, type SideEffects } from '../../../bootstrap/engine/goal-loop.ts';
 import { buildRegionContext, type RegionContext } from '../../../bootstrap/context.ts';
 import { findNodeLayout } from '../../../region/inventory/node-layout.ts';
 import type { Facts } from '../../../bootstrap/look/facts.ts';
 import { formatMessage, type Message } from '../../../region/messages.ts';
-import type { Command, Goal } from '../../../bootstrap/plan/goal.ts';
-import { buildAccessWrittenGoal } from '../../../bootstrap/plan/goals/access.ts';
-import { buildDatabasesPresentGoal } from '../../../bootstrap/plan/goals/data/databases.ts';
-import { buildInstanceInitialisedGoal } from '../../../bootstrap/plan/goals/data/first-instance.ts';
-import { startServerArgv } from '../../../bootstrap/plan/goals/data/standby-data.ts';
+import type { Command, Goal } from '../../../bootstrap/engine/goal.ts';
+import { buildAccessWrittenGoal } from '../../../bootstrap/server/access-goal.ts';
+import { buildDatabasesPresentGoal } from '../../../bootstrap/database/databases-goal.ts';
+import { buildInstanceInitialisedGoal } from '../../../bootstrap/database/instance-goal.ts';
+import { startServerArgv } from '../../../bootstrap/database/standby-goals.ts';
 import { addApplicationKeys } from '../../../region/file/application-keys.ts';
 import { regionFileSchema } from '../../../region/file/schema.ts';
 import type { Argv, Result } from '../../../lib/host/processes/exec.ts';
@@ -21,7 +21,7 @@ import type { Rig } from '../agent/side.ts';
 import { makeRoot } from '../postgres/instance.ts';
 import { recordedRegion } from '../region/kinds/recorded.ts';
 import { buildLookRequest } from '../../../bootstrap/look/look-request.ts';
-import { lookCall } from '../../../bootstrap/look/host/call.ts';
+import { lookCall } from '../../../bootstrap/look/call.ts';
 import { buildCallCommand } from '../../../lib/host/node-calls/call.ts';
 import { parseLook } from './look.ts';
 

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Facts, HostFacts } from '../../../bootstrap/look/facts.ts';
-import type { Command, Goal } from '../../../bootstrap/plan/goal.ts';
+import type { Command, Goal } from '../../../bootstrap/engine/goal.ts';
 
 export const storedFolder = join(import.meta.dirname, '../../recordings/stored');
 

@@ -2,10 +2,10 @@
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { findNodeLayout } from '../../../region/inventory/node-layout.ts';
-import { formatSurveyScript, parseSurvey, type Survey } from '../../../bootstrap/survey/survey.ts';
-import { findCibDifferences, listEditCommands } from '../../../bootstrap/plan/cib/configuration-differences.ts';
-import { buildDesiredConfiguration } from '../../../bootstrap/plan/cib/desired-configuration.ts';
-import type { CibDifference } from '../../../bootstrap/plan/cib/difference.ts';
+import { formatSurveyScript, parseSurvey, type Survey } from '../../../bootstrap/hosts/survey.ts';
+import { findCibDifferences, listEditCommands } from '../../../bootstrap/cluster/cib/configuration-differences.ts';
+import { buildDesiredConfiguration } from '../../../bootstrap/cluster/cib/desired-configuration.ts';
+import type { CibDifference } from '../../../bootstrap/cluster/cib/difference.ts';
 import type { RegionSpec } from '../../../region/file/schema.ts';
 import { buildEnvArgv, formatCommandLine } from '../../../lib/host/processes/shell.ts';
 import { parseCibConfiguration, type Configuration } from '../../../lib/pacemaker/cib/configuration.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { appendFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { RegionContext } from '../../../bootstrap/context.ts';
-import { buildSettingsGatheredGoals, proveGathering } from '../../../bootstrap/outer-settings/goal.ts';
+import { buildSettingsGatheredGoals, proveGathering } from '../../../bootstrap/adoption/outer-settings/goal.ts';
 import { localExec } from '../../../lib/host/processes/local.ts';
 import {
   asClient,

@@ -1,8 +1,8 @@
 import { appendFileSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildRegionContext } from '../../../bootstrap/context.ts';
-import { formatRolesAndDatabasesSql } from '../../../bootstrap/files/roles.ts';
-import { buildSettingTest, checkSettings } from '../../../bootstrap/look/setting-test.ts';
+import { formatRolesAndDatabasesSql } from '../../../bootstrap/database/roles.ts';
+import { buildSettingTest, checkSettings } from '../../../bootstrap/server/setting-test.ts';
 import { localExec } from '../../../lib/host/processes/local.ts';
 import { createVerifier } from '../../../lib/postgres/sql/password-verifier.ts';
 import { asClient, asSuperuser, contextOf, create, drift, reach, type Server } from '../../harness/bootstrap/server.ts';

@@ -5,16 +5,16 @@ import { createConnection } from 'node:net';
 import { join } from 'node:path';
 import { issueCertificates } from '../../../region/certificates/authority.ts';
 import { buildRegionContext, type RegionContext } from '../../../bootstrap/context.ts';
-import { buildDesiredConfiguration } from '../../../bootstrap/plan/cib/desired-configuration.ts';
-import type { Goal } from '../../../bootstrap/plan/goal.ts';
-import { buildAccessWrittenGoal } from '../../../bootstrap/plan/goals/access.ts';
-import { buildInstanceInitialisedGoal } from '../../../bootstrap/plan/goals/data/first-instance.ts';
+import { buildDesiredConfiguration } from '../../../bootstrap/cluster/cib/desired-configuration.ts';
+import type { Goal } from '../../../bootstrap/engine/goal.ts';
+import { buildAccessWrittenGoal } from '../../../bootstrap/server/access-goal.ts';
+import { buildInstanceInitialisedGoal } from '../../../bootstrap/database/instance-goal.ts';
 import {
   asServiceUserArgv,
   buildStandbysClonedGoal,
   startServerArgv,
-} from '../../../bootstrap/plan/goals/data/standby-data.ts';
-import { buildCertificatesInstalledGoals, buildSettingsWrittenGoal } from '../../../bootstrap/plan/goals/server.ts';
+} from '../../../bootstrap/database/standby-goals.ts';
+import { buildCertificatesInstalledGoals, buildSettingsWrittenGoal } from '../../../bootstrap/server/goals.ts';
 import { listClearTextFindings } from '../../../bootstrap/preflight/findings/access.ts';
 import { waitForSocketEvent, upgradeToTls } from '../../../lib/postgres/client/tls-upgrade.ts';
 import { probeWithStartupMessage } from '../../../lib/postgres/client/ssl-probe.ts';

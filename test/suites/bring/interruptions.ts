@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import type { Command } from '../../../bootstrap/plan/goal.ts';
+import type { Command } from '../../../bootstrap/engine/goal.ts';
 import { resolveOwnCall } from '../../../lib/host/node-calls/own-program.ts';
 import { bring, expectEqual, refusal, startRegion, type Source } from '../../harness/bootstrap/goals.ts';
 import { createSource, describeContent, startSource, stopSource, type Move } from '../../harness/bootstrap/source.ts';

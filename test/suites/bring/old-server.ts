@@ -2,7 +2,7 @@
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import pg from 'pg';
-import type { Command } from '../../../bootstrap/plan/goal.ts';
+import type { Command } from '../../../bootstrap/engine/goal.ts';
 import {
   bring,
   expectEqual,

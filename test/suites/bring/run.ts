@@ -2,7 +2,7 @@
 // restored and upgraded.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Command } from '../../../bootstrap/plan/goal.ts';
+import type { Command } from '../../../bootstrap/engine/goal.ts';
 import { bring, dumped, expectEqual, refusal, startRegion, upgraded } from '../../harness/bootstrap/goals.ts';
 import { must } from '../../harness/bootstrap/server.ts';
 import {

@@ -59,7 +59,7 @@ export const proofs: readonly Proof[] = [
   },
   {
     name: 'bootstrap’s programs change nothing of root’s in a data directory',
-    file: 'test/unit/bootstrap/files/data-directory.test.ts',
+    file: 'test/unit/bootstrap/server/data-directory.test.ts',
     says: ['what is done to a data directory changes nothing of root’s'],
   },
   {
@@ -69,7 +69,7 @@ export const proofs: readonly Proof[] = [
   },
   {
     name: 'a tar that is brought along gives root’s rights to nothing in it',
-    file: 'test/unit/bootstrap/files/data-directory.test.ts',
+    file: 'test/unit/bootstrap/server/data-directory.test.ts',
     says: ['a tar that is brought along'],
   },
   {

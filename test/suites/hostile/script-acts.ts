@@ -2,7 +2,7 @@
 // other.
 //   node test/suites/hostile/script-acts.ts ACT DATA SOCKET BINDIR    ACT: a key of `acts`
 import { dirname } from 'node:path';
-import { buildSettingsEdit } from '../../../bootstrap/files/data-directory.ts';
+import { buildSettingsEdit } from '../../../bootstrap/server/data-directory.ts';
 import { writeFileArgv } from '../../../lib/host/files/transfer.ts';
 import { buildCallCommand } from '../../../lib/host/node-calls/call.ts';
 import type { Argv, Command } from '../../../lib/host/processes/exec.ts';
@@ -57,7 +57,7 @@ const acts: Readonly<Record<string, () => readonly Call[] | Promise<readonly Cal
   ],
   look: async () => {
     const { buildLookRequest } = await import('../../../bootstrap/look/look-request.ts');
-    const { lookCall } = await import('../../../bootstrap/look/host/call.ts');
+    const { lookCall } = await import('../../../bootstrap/look/call.ts');
     const { aContext, aSpec } = await import('../../unit/bootstrap/pretend-hosts.ts');
     const spec = aSpec({ agent: { parameters: { socketdir: socket } } });
     const layout = {

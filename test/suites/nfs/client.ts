@@ -1,5 +1,5 @@
 // What the tests do on the NFS client: bootstrap's goal for the mount, the agent's actions, and archiving.
-import { buildArchiveMountedGoals } from '../../../bootstrap/plan/goals/storage-and-routes.ts';
+import { buildArchiveMountedGoals } from '../../../bootstrap/storage/goals.ts';
 import { waitForSuccess } from '../../harness/machines/waits.ts';
 import type { Stage } from '../../harness/region/stage.ts';
 import { shell, sql } from '../../harness/region/words.ts';

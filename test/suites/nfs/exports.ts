@@ -1,5 +1,5 @@
 // Exports that map users, and a read-only export.
-import { buildSiteArchiveMountedGoals } from '../../../bootstrap/plan/goals/storage-and-routes.ts';
+import { buildSiteArchiveMountedGoals } from '../../../bootstrap/storage/goals.ts';
 import type { Stage } from '../../harness/region/stage.ts';
 import { shell } from '../../harness/region/words.ts';
 import { addressOf } from '../../harness/testbed/layout.ts';

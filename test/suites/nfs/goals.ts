@@ -1,11 +1,11 @@
 // Plays bootstrap's goals for disks and mounts on one machine, without the rest of bootstrap.
 import type { RegionContext } from '../../../bootstrap/context.ts';
-import type { Goal } from '../../../bootstrap/plan/goal.ts';
+import type { Goal } from '../../../bootstrap/engine/goal.ts';
 import type { Stage } from '../../harness/region/stage.ts';
 import { expect } from '../../harness/waiting.ts';
 import { PretendHosts } from '../../unit/bootstrap/pretend-hosts.ts';
 import { buildLookRequest } from '../../../bootstrap/look/look-request.ts';
-import { lookCall } from '../../../bootstrap/look/host/call.ts';
+import { lookCall } from '../../../bootstrap/look/call.ts';
 import { buildCallCommand } from '../../../lib/host/node-calls/call.ts';
 import { parseLook, withInstalledCfha } from '../../harness/bootstrap/look.ts';
 

@@ -1,6 +1,6 @@
 // `storage.lvm` on the filer's second disk. A container cannot create a logical volume, because its kernel has no
 // device-mapper.
-import { buildStorageMountedGoals } from '../../../bootstrap/plan/goals/storage-and-routes.ts';
+import { buildStorageMountedGoals } from '../../../bootstrap/storage/goals.ts';
 import { expectReboot, waitForSuccess } from '../../harness/machines/waits.ts';
 import type { Stage } from '../../harness/region/stage.ts';
 import { shell } from '../../harness/region/words.ts';

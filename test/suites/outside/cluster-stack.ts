@@ -7,8 +7,8 @@ import {
   listCorosyncTimeouts,
   listLinkTimers,
 } from '../../../region/inventory/corosync-timeouts.ts';
-import { buildFirstRingTest, buildSecondRingTest } from '../../../bootstrap/look/port-test.ts';
-import { buildDesiredConfiguration } from '../../../bootstrap/plan/cib/desired-configuration.ts';
+import { buildFirstRingTest, buildSecondRingTest } from '../../../bootstrap/network/port-test.ts';
+import { buildDesiredConfiguration } from '../../../bootstrap/cluster/cib/desired-configuration.ts';
 import { children } from '../../../lib/pacemaker/cib/element.ts';
 import { hasFailed } from '../../../lib/pacemaker/cib/operations.ts';
 import { parseCib } from '../../../lib/pacemaker/cib/sections.ts';

@@ -1,6 +1,6 @@
 // The adoption of the layouts in the guides to pgsql, on CIB files: by the real pcs, crm_diff and scheduler.
 import assert from 'node:assert/strict';
-import { findAdoptionDifferences } from '../../../bootstrap/plan/cib/configuration-differences.ts';
+import { findAdoptionDifferences } from '../../../bootstrap/cluster/cib/configuration-differences.ts';
 import { formatCommandLine } from '../../../lib/host/processes/shell.ts';
 import { parseCibConfiguration } from '../../../lib/pacemaker/cib/configuration.ts';
 import { children } from '../../../lib/pacemaker/cib/element.ts';

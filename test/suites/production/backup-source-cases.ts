@@ -3,7 +3,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, globSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Command } from '../../../bootstrap/plan/goal.ts';
+import type { Command } from '../../../bootstrap/engine/goal.ts';
 import {
   addServer,
   archiveAll,

@@ -2,7 +2,7 @@
 import { appendFileSync, globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RegionContext } from '../../../bootstrap/context.ts';
-import { formatArchiveSettings } from '../../../bootstrap/files/wal-archive.ts';
+import { formatArchiveSettings } from '../../../bootstrap/backup/archive/files.ts';
 import { repositoryFiles } from '../../../region/repository/repository.ts';
 import { localExec } from '../../../lib/host/processes/local.ts';
 import { runSwapSteps } from '../../../update/replacement.ts';

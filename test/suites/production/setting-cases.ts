@@ -3,12 +3,12 @@
 import { appendFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RegionContext } from '../../../bootstrap/context.ts';
-import { buildSettingsEdit } from '../../../bootstrap/files/data-directory.ts';
+import { buildSettingsEdit } from '../../../bootstrap/server/data-directory.ts';
 import { includeSettingsCall } from '../../../node/data/settings-files.ts';
-import { formatServerSettings } from '../../../bootstrap/files/server-settings.ts';
+import { formatServerSettings } from '../../../bootstrap/server/server-settings.ts';
 import { listSettingTooLowFindings } from '../../../bootstrap/preflight/findings/settings/setting-use.ts';
 import { collectSourceFindings } from '../../../bootstrap/preflight/probes.ts';
-import { compareAdoptedSettings } from '../../../bootstrap/setting-changes/preflight.ts';
+import { compareAdoptedSettings } from '../../../bootstrap/server/setting-changes/preflight.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
 import { localExec } from '../../../lib/host/processes/local.ts';
 import { asPostgres, take } from '../../harness/backup/servers.ts';

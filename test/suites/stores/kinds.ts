@@ -1,7 +1,7 @@
 // The four stores, each with what a test must know to set it up and to find its files.
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { formatConfiguration } from '../../../bootstrap/repository/files.ts';
+import { formatConfiguration } from '../../../bootstrap/backup/repository/files.ts';
 import { findRepository } from '../../../region/repository/repository.ts';
 import { locateConfiguration, type ToolName } from '../../harness/backup/releases.ts';
 import { describeNode } from '../../harness/backup/repository.ts';

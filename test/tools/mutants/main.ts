@@ -40,7 +40,7 @@ const places = [
   'lib/postgres/wal/timeline-history.ts',
   'lib/postgres/wal/lsn.ts',
   'lib/postgres/wal/wal-names.ts',
-  'bootstrap/plan/plan.ts',
+  'bootstrap/plan.ts',
   'backup/rules',
   'status/judge',
   'update',

@@ -1,6 +1,6 @@
 // What every goal must stand: killed before any of its commands, and made again.
 import { expect } from '@jest/globals';
-import type { GoalLoopOutcome } from '../../../bootstrap/apply/goal-loop.ts';
+import type { GoalLoopOutcome } from '../../../bootstrap/engine/goal-loop.ts';
 import type { PretendHosts } from './pretend-hosts.ts';
 
 /** Whatever command it is killed before: made again from there, `bare` hosts end as the `whole` ones. */

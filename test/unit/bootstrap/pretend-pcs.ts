@@ -3,7 +3,7 @@ import type { CorosyncFacts } from '../../../bootstrap/look/facts.ts';
 import type { Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
 import type { Values } from '../../../lib/pacemaker/cib/element.ts';
 import { parametersUnknownToPgsql } from '../../../meta/parameters.ts';
-import { linkOptionsCall } from '../../../bootstrap/files/cluster/link-options.ts';
+import { linkOptionsCall } from '../../../bootstrap/cluster/corosync/link-options.ts';
 
 export const pairs = (words: readonly string[]): Values =>
   Object.fromEntries(

@@ -1,13 +1,13 @@
 import { describe, expect, it } from '@jest/globals';
 import * as fc from 'fast-check';
 import { parseScriptOutput } from '../../../lib/host/processes/script-output.ts';
-import { formatServerFactsSql } from '../../../bootstrap/look/server-facts-sql.ts';
-import { parseSurvey, formatSurveyScript } from '../../../bootstrap/survey/survey.ts';
+import { formatServerFactsSql } from '../../../bootstrap/server/facts-sql.ts';
+import { parseSurvey, formatSurveyScript } from '../../../bootstrap/hosts/survey.ts';
 import { OperationalError, type Result } from '../../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
 import { aContext, aSpec } from './pretend-hosts.ts';
 import { buildLookRequest } from '../../../bootstrap/look/look-request.ts';
-import { lookCall } from '../../../bootstrap/look/host/call.ts';
+import { lookCall } from '../../../bootstrap/look/call.ts';
 import { buildCallCommand } from '../../../lib/host/node-calls/call.ts';
 import { parseLook } from '../../harness/bootstrap/look.ts';
 

@@ -1,6 +1,6 @@
 // A service's own bundle must understand the call of its unit, and start what the whole command line would start.
 import { beforeEach, describe, expect, it, jest } from '@jest/globals';
-import { formatWatcherService } from '../../../bootstrap/files/watcher.ts';
+import { formatWatcherService } from '../../../bootstrap/services/watcher.ts';
 import type { CommandContext } from '../../../cli/context.ts';
 import * as health from '../../../serve/command.ts';
 import { buildStatusUnit } from '../../../serve/systemd-unit.ts';

@@ -1,7 +1,7 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
-import { jobs } from '../../../bootstrap/files/jobs.ts';
+import { jobs } from '../../../bootstrap/services/jobs.ts';
 import type { Runner } from '../../../meta/automatic/action.ts';
 import { automaticActions, findMeasurement, listOptionalActions } from '../../../meta/automatic/actions.ts';
 import { formatTurnedOff } from '../../../meta/automatic/turn-off.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import type { Removal } from '../../../bootstrap/procedure/removal-record.ts';
+import type { Removal } from '../../../node/procedure/removal-record.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
 import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { isStoppedByCommand, writeStopRecordArgv } from '../../../lib/pacemaker/stop-record.ts';

@@ -1,7 +1,7 @@
 // A region of two nodes as plain data, which answers the commands of a procedure. `events` lists what an administrator
 // would notice.
-import { procedureFile } from '../../../bootstrap/procedure/record.ts';
-import { writeRecordCall } from '../../../bootstrap/procedure/record-file.ts';
+import { procedureFile } from '../../../node/procedure/record.ts';
+import { writeRecordCall } from '../../../node/procedure/record-file.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
 import { planProcedure, type ProcedureRequest } from '../../../update/plan.ts';
 import { runRemainingSteps } from '../../../update/procedure.ts';

@@ -3,8 +3,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
-import { findUnfinishedProcedure, lockIdleNodes } from '../../../bootstrap/procedure/guard.ts';
-import { procedureFile } from '../../../bootstrap/procedure/record.ts';
+import { findUnfinishedProcedure, lockIdleNodes } from '../../../bootstrap/engine/procedure-guard.ts';
+import { procedureFile } from '../../../node/procedure/record.ts';
 import type { Connections } from '../../../lib/host/connections.ts';
 import { planProcedure, type ProcedureRequest } from '../../../update/plan.ts';
 import { listRemainingSteps, runRemainingSteps } from '../../../update/procedure.ts';

@@ -1,7 +1,7 @@
 // Removes the cluster and cfha from the nodes, and tells what is left.
 import { adoptionFolder, firewallScriptPath, logrotatePath, routesUnitPath } from '../../../region/inventory/paths.ts';
 import { listFenceDevices, listFenceSecretPaths } from '../../../region/inventory/fence-devices.ts';
-import type { Removal } from '../../../bootstrap/procedure/removal-record.ts';
+import type { Removal } from '../../../node/procedure/removal-record.ts';
 import { withdrawAccessArgv } from '../../../region/repository/repository.ts';
 import { jobSettingsFile } from '../../../lib/jobs/settings.ts';
 import { monitoringFile, statusStateDirectory } from '../../../lib/pacemaker/status-record.ts';

@@ -1,6 +1,6 @@
 // Describes the plain PostgreSQL that `cfha remove` will leave, and refuses a region for which there is none. Changes
 // nothing.
-import type { Removal } from '../../../bootstrap/procedure/removal-record.ts';
+import type { Removal } from '../../../node/procedure/removal-record.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import type { Primitive } from '../../../lib/pacemaker/cib/sections.ts';
 import { formatNodeSlotName } from '../../../lib/pacemaker/node-name.ts';

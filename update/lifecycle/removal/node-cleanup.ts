@@ -3,7 +3,7 @@
 import { basename } from 'node:path';
 import * as z from 'zod';
 import { removeChangeRecords } from '../../../bootstrap/nodes/retirement.ts';
-import { removalFile } from '../../../bootstrap/procedure/removal-record.ts';
+import { removalFile } from '../../../node/procedure/removal-record.ts';
 import { exists } from '../../../lib/host/files/disk.ts';
 import { isLink, listMatching, removeIfEmpty } from '../../../lib/host/files/tree.ts';
 import { findUser } from '../../../lib/host/identity.ts';

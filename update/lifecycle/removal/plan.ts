@@ -1,6 +1,6 @@
 // cfha remove: stops the region, takes the cluster and cfha away, and starts the primary as a plain PostgreSQL.
-import { writeRecordCall } from '../../../bootstrap/procedure/record-file.ts';
-import { removalFile, type Removal } from '../../../bootstrap/procedure/removal-record.ts';
+import { writeRecordCall } from '../../../node/procedure/record-file.ts';
+import { removalFile, type Removal } from '../../../node/procedure/removal-record.ts';
 import { hasFollower } from '../../../node/follower/presence.ts';
 import { readProcedure } from '../../procedure.ts';
 import { failIf, type Planner, type ReachedRegion, type Step, type StepPlan } from '../plan.ts';

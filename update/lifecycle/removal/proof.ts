@@ -1,5 +1,5 @@
 // Measures that the plain PostgreSQL commits, and depends neither on a standby nor on cfha.
-import type { Removal } from '../../../bootstrap/procedure/removal-record.ts';
+import type { Removal } from '../../../node/procedure/removal-record.ts';
 import type { Argv } from '../../../lib/host/processes/exec.ts';
 import { quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
 import { describeReplay, runAsPostgres, runOn, waitUntil, type ConnectedRegion } from '../../region.ts';

@@ -1,6 +1,6 @@
 // Edits PostgreSQL's configuration files for `cfha remove`, as the service user. Each former line stays as a comment.
 import * as z from 'zod';
-import { removedLinePrefix } from '../../../bootstrap/files/data-directory.ts';
+import { removedLinePrefix } from '../../../bootstrap/server/data-directory.ts';
 import { readBoundedText } from '../../../lib/host/files/bounded-read.ts';
 import { createMark, isPresent } from '../../../lib/host/files/tree.ts';
 import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';

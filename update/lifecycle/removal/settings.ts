@@ -1,5 +1,5 @@
 // Takes the region out of PostgreSQL's configuration files.
-import type { Removal } from '../../../bootstrap/procedure/removal-record.ts';
+import type { Removal } from '../../../node/procedure/removal-record.ts';
 import { pauseLinePattern } from '../../../lib/postgres/summarizer/pause-line.ts';
 import { callAsPostgres, readNodeLayout, runAsPostgres, type ConnectedRegion } from '../../region.ts';
 import type { ReachedRegion } from '../plan.ts';

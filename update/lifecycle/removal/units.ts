@@ -1,7 +1,7 @@
 // Starts the former primary under the distribution's own unit, with the clients' addresses.
 import { globSync } from 'node:fs';
 import * as z from 'zod';
-import type { Removal } from '../../../bootstrap/procedure/removal-record.ts';
+import type { Removal } from '../../../node/procedure/removal-record.ts';
 import { writeFileArgv } from '../../../lib/host/files/transfer.ts';
 import { findLastLine } from '../../../lib/host/hosts.ts';
 import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';

@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { z } from 'zod';
-import { configurationVerdictSchema, testConfiguration } from '../../../bootstrap/files/configuration-test.ts';
+import { configurationVerdictSchema, testConfiguration } from '../../../bootstrap/server/configuration-test.ts';
 import { timeOfDayMs } from '../../../lib/host/clock.ts';
 import { readOrUndefined } from '../../../lib/host/files/bounded-read.ts';
 import { isDirectory, readText } from '../../../lib/host/files/disk.ts';

@@ -11,13 +11,13 @@ import { fitsHostMap, formatHostMap } from '../../../../lib/pacemaker/fencing/ho
 import { findSlowAnswer, listShortTimeouts } from '../../../../lib/pacemaker/fencing/timeout.ts';
 import { describeExpectedValue, type FenceMetadata } from '../../../../lib/pacemaker/fencing/metadata.ts';
 import type { RegionContext } from '../../../context.ts';
-import { listSecrets } from '../../../secrets.ts';
+import { listSecrets } from '../../../engine/secrets.ts';
 import { listFenceDevices, toPacemakerDevice, type FenceDevice } from '../../../../region/inventory/fence-devices.ts';
 import { timeoutExitCode } from '../../../../lib/host/processes/exec.ts';
-import type { FenceAnswer } from '../../../look/fencing/device-probe.ts';
+import type { FenceAnswer } from '../../../fencing/device-probe.ts';
 import type { Message } from '../../../../region/messages.ts';
 import type { RegionSpec } from '../../../../region/file/schema.ts';
-import type { Survey } from '../../../survey/survey.ts';
+import type { Survey } from '../../../hosts/survey.ts';
 import { listHazardFindings } from './hazards.ts';
 
 /**

@@ -1,9 +1,9 @@
 // The finding that PostgreSQL would not start with the cfha.conf and the pg_hba.conf that bootstrap is about to write.
 import type { Hosts } from '../../../../lib/host/hosts.ts';
 import { formatRule, parseAccessFile } from '../../../../region/access/access-file.ts';
-import { buildNewFilesTest, formatHostAccess, listAccessSizeProblems } from '../../../files/host-access.ts';
+import { buildNewFilesTest, formatHostAccess, listAccessSizeProblems } from '../../../server/host-access.ts';
 import type { RegionContext } from '../../../context.ts';
-import { parseConfigurationVerdict } from '../../../files/configuration-test.ts';
+import { parseConfigurationVerdict } from '../../../server/configuration-test.ts';
 import type { Facts, HostFacts } from '../../../look/facts.ts';
 import { isNote, isPreflightWarningCode, type Message } from '../../../../region/messages.ts';
 

@@ -3,7 +3,7 @@
 import type { RegionContext } from '../../../context.ts';
 import type { Facts, SettingLine } from '../../../look/facts.ts';
 import type { Message } from '../../../../region/messages.ts';
-import { classifyForeignSettings, listSettingsToRemove } from '../../../plan/foreign-settings.ts';
+import { classifyForeignSettings, listSettingsToRemove } from '../../../server/foreign-settings.ts';
 import type { LocateKey } from './settings.ts';
 
 /**

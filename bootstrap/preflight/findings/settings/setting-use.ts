@@ -6,9 +6,9 @@ import { parseAmount } from '../../../../lib/postgres/settings/values.ts';
 import { formatSize, megabyte } from '../../../../lib/units/size.ts';
 import type { RegionContext } from '../../../context.ts';
 import type { Facts } from '../../../look/facts.ts';
-import type { ReplicationSlot, ServerUse } from '../../../setting-changes/server-use.ts';
+import type { ReplicationSlot, ServerUse } from '../../../server/setting-changes/server-use.ts';
 import type { Message } from '../../../../region/messages.ts';
-import { predictNodeSettings, type NextSettings } from '../../../setting-changes/prediction.ts';
+import { predictNodeSettings, type NextSettings } from '../../../server/setting-changes/prediction.ts';
 import type { LocateKey } from './settings.ts';
 
 /** PostgreSQL's defaults of the limits that cfha.conf may lack. */

@@ -3,7 +3,7 @@ import { findClosestWord } from '../../../../lib/host/did-you-mean.ts';
 import { formatSuggestion } from '../../../../lib/config-file/values.ts';
 import { getOwn } from '../../../../lib/own-property.ts';
 import type { RegionContext } from '../../../context.ts';
-import type { SettingCheckResult } from '../../../look/setting-test.ts';
+import type { SettingCheckResult } from '../../../server/setting-test.ts';
 import type { Message } from '../../../../region/messages.ts';
 
 export type SettingChecksByHost = Readonly<Record<string, SettingCheckResult>>;

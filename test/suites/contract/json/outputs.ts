@@ -18,7 +18,7 @@ export type Output = Readonly<{
 
 const job = { at: /^job\.print\(/, after: 'text' } as const;
 const reported = { at: /^report\(/, after: 'event' } as const;
-const bootstrap = ['bootstrap/apply/printer.ts', 'bootstrap/print.ts'];
+const bootstrap = ['bootstrap/engine/output/printer.ts', 'bootstrap/print.ts'];
 const dayTwo = ['operate/command-run.ts', 'cli/commands/region.ts'];
 
 const printed: readonly Output[] = [
@@ -97,8 +97,8 @@ const stored: readonly Output[] = [
   { name: 'stored archive mark', paths: ['wal/archive-contents/mark.ts', 'wal/mark.ts'] },
   { name: 'stored standby note', paths: ['wal/archive-contents/standby-notes.ts', 'wal/notes.ts'] },
   { name: 'stored backup', paths: ['wal/archive-contents/backups.ts'] },
-  { name: 'stored procedure', paths: ['bootstrap/procedure/record.ts', 'update/procedure.ts'] },
-  { name: 'stored monitoring', paths: ['bootstrap/files/monitoring.ts'] },
+  { name: 'stored procedure', paths: ['node/procedure/record.ts', 'update/procedure.ts'] },
+  { name: 'stored monitoring', paths: ['bootstrap/services/monitoring.ts'] },
   { name: 'stored gate', paths: ['sites/gate/deadline.ts', 'sites/gate/gate.ts', 'global/gate.ts'] },
   { name: 'stored site', paths: ['sites/site/saved-state.ts', 'global/state.ts'] },
   {

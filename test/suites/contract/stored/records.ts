@@ -6,7 +6,7 @@ import { readRejoinJobRecord } from '../../../../agent/records/rejoin-job.ts';
 import { readPreservedWalRecord, readStartedRewind } from '../../../../agent/records/rewind.ts';
 import { parseTimelineId } from '../../../../agent/rules/election/timeline-record.ts';
 import { parseRepModeConf } from '../../../../agent/rules/sync/sync-names.ts';
-import { parseProcedure, procedureFile } from '../../../../bootstrap/procedure/record.ts';
+import { parseProcedure, procedureFile } from '../../../../node/procedure/record.ts';
 import { parseFeedRecord } from '../../../../feed/rules/continuity.ts';
 import { attributes } from '../../../../meta/attributes.ts';
 import { readJobResult } from '../../../../meta/job-results.ts';

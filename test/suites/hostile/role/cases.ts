@@ -1,8 +1,8 @@
 // A role of the database, which wants that a superuser calls what it has made.
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import { formatRolesAndDatabasesSql } from '../../../../bootstrap/files/roles.ts';
-import { formatServerFactsSql } from '../../../../bootstrap/look/server-facts-sql.ts';
+import { formatRolesAndDatabasesSql } from '../../../../bootstrap/database/roles.ts';
+import { formatServerFactsSql } from '../../../../bootstrap/server/facts-sql.ts';
 import { createServerChecker } from '../../../../serve/watch.ts';
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
 import { withServiceClient } from '../../../../lib/postgres/client/libpq/service-file.ts';

@@ -1,8 +1,8 @@
 // Runs scripts and commands that have secrets under strace(1), which records the arguments of every program.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { moveSecretsToInput } from '../../../../bootstrap/apply/secret-parameters.ts';
-import { buildSettingTest, settingTestCall } from '../../../../bootstrap/look/setting-test.ts';
+import { moveSecretsToInput } from '../../../../bootstrap/engine/secret-parameters.ts';
+import { buildSettingTest, settingTestCall } from '../../../../bootstrap/server/setting-test.ts';
 import type { Argv, Exec } from '../../../../lib/host/processes/exec.ts';
 import { localExec } from '../../../../lib/host/processes/local.ts';
 import { formatCommandLine } from '../../../../lib/host/processes/shell.ts';

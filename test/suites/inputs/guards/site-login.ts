@@ -2,7 +2,7 @@
 // without a database.
 import { createHash } from 'node:crypto';
 import { copyFileSync, writeFileSync } from 'node:fs';
-import type { Command } from '../../../../bootstrap/plan/goal.ts';
+import type { Command } from '../../../../bootstrap/engine/goal.ts';
 import { executablePath } from '../../../../region/inventory/paths.ts';
 import { findOwnExecutable } from '../../../../lib/host/processes/own-executable.ts';
 import { remoteArgv, sshArgv } from '../../../../lib/host/ssh/ssh.ts';

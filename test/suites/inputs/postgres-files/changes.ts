@@ -6,10 +6,10 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { appendFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { buildRegionContext, type RegionContext } from '../../../../bootstrap/context.ts';
-import { buildSettingsEdit } from '../../../../bootstrap/files/data-directory.ts';
+import { buildSettingsEdit } from '../../../../bootstrap/server/data-directory.ts';
 import { includeSettingsCall } from '../../../../node/data/settings-files.ts';
-import { buildAccessWrittenGoal } from '../../../../bootstrap/plan/goals/access.ts';
-import { buildSettingsWrittenGoal } from '../../../../bootstrap/plan/goals/server.ts';
+import { buildAccessWrittenGoal } from '../../../../bootstrap/server/access-goal.ts';
+import { buildSettingsWrittenGoal } from '../../../../bootstrap/server/goals.ts';
 import {
   asClient,
   asSuperuser,
@@ -24,7 +24,7 @@ import {
   type Server,
 } from '../../../harness/bootstrap/server.ts';
 import { Skip, type Case } from '../../../harness/suite/case.ts';
-import { buildConfigurationTest, parseConfigurationVerdict } from '../../../../bootstrap/files/configuration-test.ts';
+import { buildConfigurationTest, parseConfigurationVerdict } from '../../../../bootstrap/server/configuration-test.ts';
 import { localExec, type CommandWithInputFile } from '../../../../lib/host/processes/local.ts';
 import { addConfigurationFindings } from '../../../../bootstrap/preflight/findings/settings/configuration.ts';
 import { getHostFacts } from '../../../../bootstrap/look/facts.ts';

@@ -1,7 +1,7 @@
 // The installation script against the real dnf, with a repository that has only PostgreSQL 13.
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { installScripts } from '../../../../bootstrap/survey/packages.ts';
+import { installScripts } from '../../../../bootstrap/hosts/packages/packages.ts';
 import { must, type Server } from '../../../harness/bootstrap/server.ts';
 import type { Case } from '../../../harness/suite/case.ts';
 import { installPackages } from '../../../harness/suite/debian-packages.ts';

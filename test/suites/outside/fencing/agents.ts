@@ -1,6 +1,6 @@
 // The real fence agents, called as the preflight, verify and the watcher call them. The vCenter is simulated.
 import assert from 'node:assert/strict';
-import { buildFenceProbe, probeFenceDevices } from '../../../../bootstrap/look/fencing/device-probe.ts';
+import { buildFenceProbe, probeFenceDevices } from '../../../../bootstrap/fencing/device-probe.ts';
 import {
   listDeviceAnswerFindings,
   listFenceDeviceFindings,

@@ -2,7 +2,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { findWatchdogLevel } from '../../../../region/inventory/watchdog-level.ts';
-import { findWatchdogDifferences, findWatchdogRemains } from '../../../../bootstrap/plan/cib/watchdog-differences.ts';
+import {
+  findWatchdogDifferences,
+  findWatchdogRemains,
+} from '../../../../bootstrap/cluster/cib/watchdog-differences.ts';
 import { deriveFencingKeys } from '../../../../init/running-fencing.ts';
 import { formatCommandLine } from '../../../../lib/host/processes/shell.ts';
 import { parseCibConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';

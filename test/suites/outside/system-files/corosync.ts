@@ -1,8 +1,8 @@
 // The reader and the edit of corosync.conf, and the first CIB, against a running Corosync.
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { writeFirstCibCall } from '../../../../bootstrap/files/cluster/first-cib.ts';
-import { linkOptionsCall } from '../../../../bootstrap/files/cluster/link-options.ts';
+import { writeFirstCibCall } from '../../../../bootstrap/cluster/first-cib.ts';
+import { linkOptionsCall } from '../../../../bootstrap/cluster/corosync/link-options.ts';
 import { quoted } from '../../../../lib/host/processes/shell.ts';
 import { parseCorosyncConf } from '../../../../lib/pacemaker/corosync/conf.ts';
 import { spellings } from '../../../unit/lib/pacemaker/corosync-spellings.ts';

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { buildArchiveMount } from '../../../../region/inventory/mounts.ts';
 import { quoted } from '../../../../lib/host/processes/shell.ts';
-import { addHostCall } from '../../../../bootstrap/files/hosts-file.ts';
+import { addHostCall } from '../../../../bootstrap/hosts/hosts-file.ts';
 import { aContext } from '../../../unit/bootstrap/pretend-hosts.ts';
 import { formatAnsweringLine, formatCallLine, onEachDebian } from './debian.ts';
 import { buildLookRequest } from '../../../../bootstrap/look/look-request.ts';
-import { lookCall } from '../../../../bootstrap/look/host/call.ts';
+import { lookCall } from '../../../../bootstrap/look/call.ts';
 import { mountCall } from '../../../../bootstrap/storage/mount-point.ts';
 import { parseLook } from '../../../harness/bootstrap/look.ts';
 

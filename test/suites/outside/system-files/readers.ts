@@ -1,17 +1,17 @@
 // The generated files against their readers: a good one is accepted and has its meaning, and a bad one replaces
 // nothing.
 import assert from 'node:assert/strict';
-import { formatFirewallUnit, listFirewallReaderInputs } from '../../../../bootstrap/files/network/firewall.ts';
-import { listLogrotateFiles } from '../../../../bootstrap/files/server-settings.ts';
+import { formatFirewallUnit, listFirewallReaderInputs } from '../../../../bootstrap/network/firewall.ts';
+import { listLogrotateFiles } from '../../../../bootstrap/server/server-settings.ts';
 import { quoted } from '../../../../lib/host/processes/shell.ts';
 import { unitFilePath } from '../../../../lib/host/processes/systemd.ts';
 import { installUnitsCall } from '../../../../lib/host/system-files/installation.ts';
 import { testFilesCall } from '../../../../lib/host/system-files/reader-test.ts';
 import { withReader, type ReaderInput } from '../../../../lib/host/system-files/readers.ts';
 import { formatUnit } from '../../../../lib/host/system-files/unit-text.ts';
-import { jobServiceTexts } from '../../../../bootstrap/files/jobs.ts';
-import { formatPruneService } from '../../../../bootstrap/files/wal-archive.ts';
-import { formatWatcherService } from '../../../../bootstrap/files/watcher.ts';
+import { jobServiceTexts } from '../../../../bootstrap/services/jobs.ts';
+import { formatPruneService } from '../../../../bootstrap/backup/archive/files.ts';
+import { formatWatcherService } from '../../../../bootstrap/services/watcher.ts';
 import { formatHaproxyConfiguration } from '../../../../lb/haproxy.ts';
 import { buildSiteStatusUnit } from '../../../../serve/site-recorder.ts';
 import { buildServeUnit, buildStatusUnit } from '../../../../serve/systemd-unit.ts';

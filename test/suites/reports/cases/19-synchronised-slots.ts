@@ -1,6 +1,6 @@
 // Logical slots that PostgreSQL 17 keeps in step on standbys, which need a database in primary_conninfo.
-import { formatServerSettings } from '../../../../bootstrap/files/server-settings.ts';
-import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
+import { formatServerSettings } from '../../../../bootstrap/server/server-settings.ts';
+import { buildDesiredConfiguration } from '../../../../bootstrap/cluster/cib/desired-configuration.ts';
 import { expect, waitUntil } from '../../../harness/waiting.ts';
 import { aContext, aSpec } from '../../../unit/bootstrap/pretend-hosts.ts';
 import type { Case } from '../case.ts';

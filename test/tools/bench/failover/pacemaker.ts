@@ -1,7 +1,7 @@
 // The three subjects under Pacemaker: with our agent, with pgsql, and with an agent that returns at once. All else is
 // equal.
 import { listCorosyncTimeouts, listLinkTimers } from '../../../../region/inventory/corosync-timeouts.ts';
-import { linkOptionsCall } from '../../../../bootstrap/files/cluster/link-options.ts';
+import { linkOptionsCall } from '../../../../bootstrap/cluster/corosync/link-options.ts';
 import { buildCallCommand } from '../../../../lib/host/node-calls/call.ts';
 import { writeAttributeArgv } from '../../../../lib/pacemaker/attributes.ts';
 import { lastFailureAttribute } from '../../../../lib/pacemaker/last-failure.ts';

@@ -1,9 +1,9 @@
 // A test here fails if a default changes without an entry in bootstrap/defaults/.
 import { describe, expect, it } from '@jest/globals';
 import assert from 'node:assert/strict';
-import { findUnreachedGoals, type UnreachedGoal } from '../../../../bootstrap/apply/run-result.ts';
+import { findUnreachedGoals, type UnreachedGoal } from '../../../../bootstrap/engine/output/run-result.ts';
 import type { Facts } from '../../../../bootstrap/look/facts.ts';
-import { listGoals } from '../../../../bootstrap/plan/plan.ts';
+import { listGoals } from '../../../../bootstrap/plan.ts';
 import { addApplicationKeys } from '../../../../region/file/application-keys.ts';
 import { addMissingKeys } from '../../../../region/file/safe-defaults.ts';
 import { regionFileSchema } from '../../../../region/file/schema.ts';

@@ -19,10 +19,10 @@ import { isRoot } from '../../service-user.ts';
 import { asRoot } from '../../skipping.ts';
 import { aContext } from '../pretend-hosts.ts';
 import { buildLookRequest } from '../../../../bootstrap/look/look-request.ts';
-import { lookAtHost } from '../../../../bootstrap/look/host/call.ts';
+import { lookAtHost } from '../../../../bootstrap/look/call.ts';
 import { toHostFacts } from '../../../../bootstrap/look/facts-reader.ts';
-import { hashExecutable } from '../../../../bootstrap/look/host/files.ts';
-import { readArchive } from '../../../../bootstrap/look/host/archive.ts';
+import { hashExecutable } from '../../../../bootstrap/look/files.ts';
+import { readArchive } from '../../../../bootstrap/backup/archive/facts.ts';
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
 import { compressionNoteName } from '../../../../meta/wal/archive.ts';
 

@@ -2,18 +2,18 @@ import { describe, expect, it } from '@jest/globals';
 import { disableStatementLoggingSql } from '../../../../lib/postgres/sql/secret-statements.ts';
 import { hashText } from '../../../../lib/host/files/transfer.ts';
 import { discardingLog } from '../../../../lib/host/log.ts';
-import { createPrinter } from '../../../../bootstrap/apply/printer.ts';
-import { reportOutcome } from '../../../../bootstrap/apply/run-result.ts';
+import { createPrinter } from '../../../../bootstrap/engine/output/printer.ts';
+import { reportOutcome } from '../../../../bootstrap/engine/output/run-result.ts';
 import type { BootstrapRunContext } from '../../../../bootstrap/request.ts';
 import { messageTexts, formatMessage, type Message } from '../../../../region/messages.ts';
 import { createVerifier, matchesVerifier } from '../../../../lib/postgres/sql/password-verifier.ts';
 import { formatNewAccessFile } from '../../../../region/access/region-rules.ts';
-import { formatServerSettings } from '../../../../bootstrap/files/server-settings.ts';
-import { formatRolesAndDatabasesSql } from '../../../../bootstrap/files/roles.ts';
+import { formatServerSettings } from '../../../../bootstrap/server/server-settings.ts';
+import { formatRolesAndDatabasesSql } from '../../../../bootstrap/database/roles.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
 import { parseConfigText } from '../../../../lib/postgres/settings/config-text.ts';
-import { listSecrets } from '../../../../bootstrap/secrets.ts';
-import { listGoals } from '../../../../bootstrap/plan/plan.ts';
+import { listSecrets } from '../../../../bootstrap/engine/secrets.ts';
+import { listGoals } from '../../../../bootstrap/plan.ts';
 
 describe('a verifier', () => {
   it('is the one PostgreSQL makes', () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
-import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
-import { listPortOpenings } from '../../../../bootstrap/files/network/port-openings.ts';
+import { reachGoals } from '../../../../bootstrap/engine/goal-loop.ts';
+import { listPortOpenings } from '../../../../bootstrap/network/port-openings.ts';
 import { listFenceDevices } from '../../../../region/inventory/fence-devices.ts';
 import { getHostFacts } from '../../../../bootstrap/look/facts.ts';
 import { formatMessage } from '../../../../region/messages.ts';
@@ -10,7 +10,7 @@ import { listNodeChangeGoals } from '../../../../bootstrap/nodes/goals/plan.ts';
 import { buildInterimContext } from '../../../../bootstrap/nodes/interim-region.ts';
 import { listMissingConsents, listMixedChanges, listRegionObstacles } from '../../../../bootstrap/nodes/obstacles.ts';
 import { findRemovalProblems } from '../../../../bootstrap/nodes/removal-option.ts';
-import { listGoals } from '../../../../bootstrap/plan/plan.ts';
+import { listGoals } from '../../../../bootstrap/plan.ts';
 import type { RegionSpec } from '../../../../region/file/schema.ts';
 import type { ClusterNode } from '../../../../lib/pacemaker/cib/state.ts';
 import { aContext, aSpec, PretendHosts } from '../pretend-hosts.ts';

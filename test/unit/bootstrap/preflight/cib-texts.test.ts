@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import { listRequiredPrograms } from '../../../../bootstrap/survey/survey.ts';
+import { listRequiredPrograms } from '../../../../bootstrap/hosts/survey.ts';
 import { listHostFindings } from '../../../../bootstrap/preflight/findings/hosts.ts';
 import { aFile, aSpec, aSurvey } from '../pretend-hosts.ts';
 

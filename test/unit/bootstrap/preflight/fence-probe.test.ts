@@ -1,6 +1,6 @@
 import { expect, it, jest } from '@jest/globals';
 import type { Exec } from '../../../../lib/host/processes/exec.ts';
-import { buildFenceProbe, probeFenceDevices } from '../../../../bootstrap/look/fencing/device-probe.ts';
+import { buildFenceProbe, probeFenceDevices } from '../../../../bootstrap/fencing/device-probe.ts';
 import {
   listDeviceAnswerFindings,
   listFenceDeviceFindings,

@@ -1,8 +1,8 @@
 import { describe, expect, it } from '@jest/globals';
-import { calculateClockOffset } from '../../../../bootstrap/look/clocks.ts';
+import { calculateClockOffset } from '../../../../bootstrap/hosts/clocks.ts';
 import { getHostFacts, type Facts, type HostFacts } from '../../../../bootstrap/look/facts.ts';
 import { checkNewMachines } from '../../../../bootstrap/nodes/feature-set.ts';
-import { listGoals } from '../../../../bootstrap/plan/plan.ts';
+import { listGoals } from '../../../../bootstrap/plan.ts';
 import {
   listNodeDifferenceFindings,
   listClockFindings,
@@ -11,9 +11,9 @@ import {
 import { listHostFindings } from '../../../../bootstrap/preflight/findings/hosts.ts';
 import { listNewVirtualIps } from '../../../../bootstrap/preflight/findings/network.ts';
 import { listRegionFindings, type PreflightInput } from '../../../../bootstrap/preflight/preflight.ts';
-import type { HostProbe } from '../../../../bootstrap/look/probe.ts';
-import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
-import { alwaysRequiredPrograms } from '../../../../bootstrap/survey/survey.ts';
+import type { HostProbe } from '../../../../bootstrap/preflight/measure/probe.ts';
+import { reachGoals } from '../../../../bootstrap/engine/goal-loop.ts';
+import { alwaysRequiredPrograms } from '../../../../bootstrap/hosts/survey.ts';
 import { aContext, alone, aSpec, aSurvey, PretendHosts } from '../pretend-hosts.ts';
 
 const context = aContext();

@@ -3,7 +3,7 @@ import type { Facts, SettingLine } from '../../../../bootstrap/look/facts.ts';
 import { formatMessage } from '../../../../region/messages.ts';
 import { listSettingTooLowFindings } from '../../../../bootstrap/preflight/findings/settings/setting-use.ts';
 import { aContext, aFile, aSpec } from '../pretend-hosts.ts';
-import type { ServerUse } from '../../../../bootstrap/setting-changes/server-use.ts';
+import type { ServerUse } from '../../../../bootstrap/server/setting-changes/server-use.ts';
 
 const slot = (name: string, more = {}) => ({ name, logical: false, inUse: false, ...more });
 

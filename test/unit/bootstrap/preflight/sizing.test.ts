@@ -1,9 +1,9 @@
 import { totalmem } from 'node:os';
 import { describe, expect, it } from '@jest/globals';
-import { buildCapacityRequest, measureCapacity, type Capacity } from '../../../../bootstrap/survey/capacity.ts';
+import { buildCapacityRequest, measureCapacity, type Capacity } from '../../../../bootstrap/hosts/capacity.ts';
 import type { Facts, StorageFacts } from '../../../../bootstrap/look/facts.ts';
 import { formatMessage, isNote } from '../../../../region/messages.ts';
-import { buildArchiveMountedGoals } from '../../../../bootstrap/plan/goals/storage-and-routes.ts';
+import { buildArchiveMountedGoals } from '../../../../bootstrap/storage/goals.ts';
 import { listSizingFindings } from '../../../../bootstrap/preflight/findings/sizing.ts';
 import { findConsistencyProblems } from '../../../../region/file/consistency.ts';
 import { localExec } from '../../../../lib/host/processes/local.ts';

@@ -1,7 +1,7 @@
 import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { afterAll, expect, it, jest } from '@jest/globals';
-import { findLockedNode, lockNodes } from '../../../../bootstrap/nodes-lock.ts';
+import { findLockedNode, lockNodes } from '../../../../bootstrap/engine/nodes-lock.ts';
 import { openChange } from '../../../../lib/changes/change.ts';
 import type { HoldingHosts } from '../../../../lib/changes/current.ts';
 import { listOwnWork, readOwnItems } from '../../../../lib/changes/own-node.ts';

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname } from 'node:path';
-import { selectStartersForData } from '../../../../bootstrap/look/postgres-starters.ts';
+import { selectStartersForData } from '../../../../bootstrap/hosts/postgres-starters.ts';
 import { localExec } from '../../../../lib/host/processes/local.ts';
 import {
   findUnitStarters,

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { stringify } from 'yaml';
 import { formatNewAccessFile } from '../../../../region/access/region-rules.ts';
-import { listPortOpenings } from '../../../../bootstrap/files/network/port-openings.ts';
+import { listPortOpenings } from '../../../../bootstrap/network/port-openings.ts';
 import { listClientNameFindings, listWeakAccessFindings } from '../../../../bootstrap/preflight/findings/access.ts';
 import { formatMessage, isPreflightWarningCode } from '../../../../region/messages.ts';
 import { parseRegionFile } from '../../../../region/file/region-file.ts';

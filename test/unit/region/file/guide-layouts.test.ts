@@ -6,8 +6,8 @@ import {
   findResourcesWithOtherAgent,
   isFixableDuringAdoption,
   listEditCommands,
-} from '../../../../bootstrap/plan/cib/configuration-differences.ts';
-import { listSharedObstacles } from '../../../../bootstrap/plan/cib/constraint-differences.ts';
+} from '../../../../bootstrap/cluster/cib/configuration-differences.ts';
+import { listSharedObstacles } from '../../../../bootstrap/cluster/cib/constraint-differences.ts';
 import { deriveRegionFile } from '../../../../init/running-cluster.ts';
 import { parseCibConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
 import { listDormantConstraintIds } from '../../../../lib/pacemaker/cib/location-constraints.ts';

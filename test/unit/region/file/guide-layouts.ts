@@ -4,7 +4,7 @@ import { parse } from 'yaml';
 import {
   buildDesiredConfiguration,
   type DesiredConfiguration,
-} from '../../../../bootstrap/plan/cib/desired-configuration.ts';
+} from '../../../../bootstrap/cluster/cib/desired-configuration.ts';
 import { findConsistencyProblems } from '../../../../region/file/consistency.ts';
 import type { RunningCluster } from '../../../../region/cluster-facts.ts';
 import { formatCommentedFile } from '../../../../init/commented-file.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import { findNodeRoleDifferences } from '../../../../bootstrap/plan/cib/role-differences.ts';
+import { findNodeRoleDifferences } from '../../../../bootstrap/cluster/cib/role-differences.ts';
 import { findNodeRoleProblems } from '../../../../region/file/consistency/node-roles.ts';
 import { parseCibConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
 import { aFile, aSpec } from '../../bootstrap/pretend-hosts.ts';

@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { stringify } from 'yaml';
-import { formatRolesAndDatabasesSql } from '../../../../bootstrap/files/roles.ts';
-import { listCopyStages } from '../../../../bootstrap/plan/goals/data/first-instance.ts';
+import { formatRolesAndDatabasesSql } from '../../../../bootstrap/database/roles.ts';
+import { listCopyStages } from '../../../../bootstrap/database/instance-goal.ts';
 import { parseRegionFile } from '../../../../region/file/region-file.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../../bootstrap/pretend-hosts.ts';
-import { listGoals } from '../../../../bootstrap/plan/plan.ts';
+import { listGoals } from '../../../../bootstrap/plan.ts';
 
 let folder = '';
 beforeAll(() => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { compareFiles } from '../../../../bootstrap/applied/file-differences.ts';
+import { compareFiles } from '../../../../bootstrap/engine/applied/file-differences.ts';
 import { addMissingKeys, completeRecordedFile } from '../../../../region/file/safe-defaults.ts';
 import { regionFileSchema, usesTls } from '../../../../region/file/schema.ts';
 import { recordedRegion } from '../../../harness/region/kinds/recorded.ts';

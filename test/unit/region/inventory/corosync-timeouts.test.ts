@@ -1,10 +1,10 @@
 import { describe, expect, it } from '@jest/globals';
-import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
+import { reachGoals } from '../../../../bootstrap/engine/goal-loop.ts';
 import { deriveFailoverKeys, listCorosyncTimeouts } from '../../../../region/inventory/corosync-timeouts.ts';
-import { schedulingDelayCall } from '../../../../bootstrap/look/scheduling-delay.ts';
+import { schedulingDelayCall } from '../../../../bootstrap/hosts/scheduling-delay.ts';
 import { callWith } from '../../../../lib/host/node-calls/call.ts';
 import { localExec } from '../../../../lib/host/processes/local.ts';
-import { listGoals } from '../../../../bootstrap/plan/plan.ts';
+import { listGoals } from '../../../../bootstrap/plan.ts';
 import {
   needsSchedulingTest,
   listSchedulingFindings,

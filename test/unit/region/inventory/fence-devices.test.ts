@@ -2,9 +2,9 @@ import { describe, expect, it } from '@jest/globals';
 import { findConsistencyProblems } from '../../../../region/file/consistency.ts';
 import { listFencingLevels } from '../../../../region/inventory/fence-devices.ts';
 import { listFenceDeviceFindings } from '../../../../bootstrap/preflight/findings/fencing/devices.ts';
-import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
-import { listGoals } from '../../../../bootstrap/plan/plan.ts';
-import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
+import { buildDesiredConfiguration } from '../../../../bootstrap/cluster/cib/desired-configuration.ts';
+import { listGoals } from '../../../../bootstrap/plan.ts';
+import { reachGoals } from '../../../../bootstrap/engine/goal-loop.ts';
 import { endsTheSame } from '../../bootstrap/killed-anywhere.ts';
 import { aContext, aFile, aSpec, aSurvey, metadata, PretendHosts } from '../../bootstrap/pretend-hosts.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { readFileSync } from 'node:fs';
 import { calculateStallTimes } from '../../../../region/inventory/corosync-timeouts.ts';
-import { setLinkOptions } from '../../../../bootstrap/files/cluster/link-options.ts';
+import { setLinkOptions } from '../../../../bootstrap/cluster/corosync/link-options.ts';
 import { parseCorosyncConf } from '../../../../lib/pacemaker/corosync/conf.ts';
 import { aSpec } from '../../bootstrap/pretend-hosts.ts';
 

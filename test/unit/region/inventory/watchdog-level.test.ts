@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { describe, expect, it } from '@jest/globals';
-import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
+import { reachGoals } from '../../../../bootstrap/engine/goal-loop.ts';
 import { findWatchdogLevel } from '../../../../region/inventory/watchdog-level.ts';
 import type { HostFacts } from '../../../../bootstrap/look/facts.ts';
-import { listEditCommands } from '../../../../bootstrap/plan/cib/configuration-differences.ts';
-import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
-import { findWatchdogDifferences } from '../../../../bootstrap/plan/cib/watchdog-differences.ts';
+import { listEditCommands } from '../../../../bootstrap/cluster/cib/configuration-differences.ts';
+import { buildDesiredConfiguration } from '../../../../bootstrap/cluster/cib/desired-configuration.ts';
+import { findWatchdogDifferences } from '../../../../bootstrap/cluster/cib/watchdog-differences.ts';
 import { emptyConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
 import { createCibEditor } from '../../../../lib/pacemaker/pcs.ts';
 import {
   buildWatchdogLevelGoals,
   buildWatchdogPreparedGoals,
-} from '../../../../bootstrap/plan/goals/corosync/watchdog.ts';
-import { buildJoinDelayGoal } from '../../../../bootstrap/plan/goals/corosync/join-delay.ts';
-import { listGoals } from '../../../../bootstrap/plan/plan.ts';
+} from '../../../../bootstrap/fencing/sbd/watchdog-goals.ts';
+import { buildJoinDelayGoal } from '../../../../bootstrap/fencing/sbd/join-delay-goal.ts';
+import { listGoals } from '../../../../bootstrap/plan.ts';
 import { findConsistencyProblems } from '../../../../region/file/consistency.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../../bootstrap/pretend-hosts.ts';
 

@@ -1,10 +1,10 @@
 import { describe, expect, it } from '@jest/globals';
 import { formatNewAccessFile } from '../../../../region/access/region-rules.ts';
-import { formatFirewallScript } from '../../../../bootstrap/files/network/firewall.ts';
-import { listPortOpenings } from '../../../../bootstrap/files/network/port-openings.ts';
-import { listLabelledFolders } from '../../../../bootstrap/files/selinux.ts';
-import { listMounts } from '../../../../bootstrap/files/storage.ts';
-import { listRequiredPrograms } from '../../../../bootstrap/survey/survey.ts';
+import { formatFirewallScript } from '../../../../bootstrap/network/firewall.ts';
+import { listPortOpenings } from '../../../../bootstrap/network/port-openings.ts';
+import { listLabelledFolders } from '../../../../bootstrap/storage/selinux.ts';
+import { listMounts } from '../../../../bootstrap/storage/mounts.ts';
+import { listRequiredPrograms } from '../../../../bootstrap/hosts/survey.ts';
 import { regionFileSchema } from '../../../../region/file/schema.ts';
 import { findPassword } from '../../../../lib/postgres/client/passfile.ts';
 import { aPairContext, aSitesFile, readSitesFile } from './pretend-pair.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from '@jest/globals';
-import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
+import { reachGoals } from '../../../../bootstrap/engine/goal-loop.ts';
 import { buildRegionContext } from '../../../../bootstrap/context.ts';
 import type { Facts, HostFacts } from '../../../../bootstrap/look/facts.ts';
-import { listGoals } from '../../../../bootstrap/plan/plan.ts';
+import { listGoals } from '../../../../bootstrap/plan.ts';
 import { listExecutableFindings } from '../../../../bootstrap/preflight/findings/executable.ts';
 import { listUpgradeGoals, listUpgradeObstacles } from '../../../../update/cfha-upgrade/goals.ts';
 import { hashText } from '../../../../lib/host/files/transfer.ts';

@@ -1,6 +1,6 @@
 // Lets a release read region files and build them on its own simulated hosts. Records what that release leaves on a
 // node.
-import type { Goal } from '../../../../../bootstrap/plan/goal.ts';
+import type { Goal } from '../../../../../bootstrap/engine/goal.ts';
 import { runGoalCommands, storedRepositories, type BuiltRegion } from '../../../../harness/packages/stored.ts';
 import type { PretendHosts } from '../../../../unit/bootstrap/pretend-hosts.ts';
 import { firstRegions, laterRegions, latestRegions } from './region-keys.ts';
@@ -12,7 +12,7 @@ const readers = [
   'bootstrap/region-file/region-file.ts#parseRegionFile',
   'bootstrap/read-spec.ts#readSpec',
 ];
-const planners = ['bootstrap/plan/plan.ts#listGoals', 'bootstrap/plan.ts#goalsOf'];
+const planners = ['bootstrap/plan.ts#listGoals', 'bootstrap/plan/plan.ts#listGoals', 'bootstrap/plan.ts#goalsOf'];
 
 async function build(tree: string, spec: object): Promise<Omit<BuiltRegion, 'keys' | 'spec'>> {
   const plain = (await call(tree, `${simulation}#aContext`, spec)) as { passwords: object };

@@ -1,0 +1,197 @@
+// Goals for the cluster: Corosync and Pacemaker are configured, enabled and running on all nodes.
+import { reloadLinkTimeoutsArgv } from '../../lib/pacemaker/corosync/links.ts';
+import { isSameAddress } from '../../lib/host/network/address.ts';
+import { buildGoalCall } from '../../lib/host/node-calls/call.ts';
+import { getOwn } from '../../lib/own-property.ts';
+import { isSameNode, findValueForNode } from '../../lib/pacemaker/node-name.ts';
+import * as pcs from '../../lib/pacemaker/pcs.ts';
+import type { RegionContext } from '../context.ts';
+import { listCorosyncTimeouts, listTotemChanges } from '../../region/inventory/corosync-timeouts.ts';
+import {
+  findClusterFacts,
+  getHostFacts,
+  isDebianDefaultCluster,
+  type CorosyncFacts,
+  type Facts,
+  type HostFacts,
+} from '../look/facts.ts';
+import { writeFirstCibCall } from './first-cib.ts';
+import { listStartProperties } from './cib/desired-configuration.ts';
+import type { Command, Goal } from '../engine/goal.ts';
+import { requireOnEachNode, listProblemsOnNodes, listNodeNames } from '../hosts/goals.ts';
+
+// Stops the default cluster that Debian's package installs. `pcs cluster setup` removes the remaining files of that
+// cluster later. `pcs cluster destroy` is not used, because it takes 4 s for each node.
+const removeDefaultClusterScript = 'systemctl stop pacemaker corosync; rm -f /etc/corosync/corosync.conf';
+
+export function buildDefaultClusterRemovedGoal(context: RegionContext): Goal {
+  return {
+    id: 'cluster/default-removed',
+    title: 'the default cluster of the distribution’s packages is removed',
+    ...requireOnEachNode(
+      context,
+      ({ corosync }) => (isDebianDefaultCluster(corosync) ? ['the default cluster "debian" exists'] : []),
+      (_, on) => [
+        { on, summary: 'remove cluster "debian"', run: ['sh', '-euc', removeDefaultClusterScript, 'debian'] },
+      ],
+    ),
+  };
+}
+
+/**
+ * Whether a node's corosync.conf has the name and the nodes of the region. While the nodes change, only the name
+ * counts.
+ */
+export function isRegionCluster(
+  { spec, joining }: Pick<RegionContext, 'spec' | 'joining'>,
+  found: CorosyncFacts | undefined,
+): boolean {
+  if (joining !== undefined) return found?.name === spec.region;
+  // A node's name is accepted as its address, because pcs writes the name into corosync.conf if `addr=` is not given.
+  // The preflight checks that the name resolves to the right address.
+  const has = (name: string, address: string) =>
+    found?.nodes.some(
+      (node) => isSameNode(node.name, name) && (isSameAddress(node.address, address) || isSameNode(node.address, name)),
+    ) === true;
+  return (
+    found?.name === spec.region &&
+    found.nodes.length === spec.nodes.length &&
+    spec.nodes.every(({ name, address }) => has(name, address))
+  );
+}
+
+/**
+ * A package that declares hacluster with `u!` (sysusers.d(5)) creates the account as expired, and pcsd then refuses
+ * each password.
+ */
+export function listHaclusterLoginCommands({ hacluster }: RegionContext, on: string): readonly Command[] {
+  return [
+    { on, summary: 'set a random password for hacluster', run: ['chpasswd'], input: `hacluster:${hacluster}\n` },
+    { on, summary: 'remove the expiry date of hacluster', run: ['usermod', '--expiredate=-1', 'hacluster'] },
+  ];
+}
+
+export function buildNodesAuthenticatedGoal(context: RegionContext): Goal {
+  const { spec, layout, hacluster } = context;
+  const listUnknown = (facts: Facts) =>
+    spec.nodes.filter(({ name }) => !getHostFacts(facts, layout.first.name).authenticated.includes(name));
+  return {
+    id: 'cluster/authenticated',
+    title: `pcs on ${layout.first.name} is authenticated with all nodes`,
+    lacks: (facts) =>
+      listUnknown(facts).map(
+        ({ name }) => `${layout.first.name} has no pcs token for ${name}, where hacluster gets a random password`,
+      ),
+    commands: (facts) => [
+      ...listUnknown(facts).flatMap(({ name }) => listHaclusterLoginCommands(context, name)),
+      {
+        on: layout.first.name,
+        summary: 'authenticate the nodes',
+        run: pcs.hostAuthArgv(listUnknown(facts)),
+        input: `${hacluster}\n`,
+      },
+    ],
+  };
+}
+
+export function buildClusterCreatedGoal(context: RegionContext): Goal {
+  const { spec, layout } = context;
+  const all = listNodeNames(context);
+  return {
+    id: 'cluster/created',
+    title: `Corosync cluster "${spec.region}" exists on ${all.join(', ')}`,
+    lacks: (facts) =>
+      listProblemsOnNodes(all, facts, ({ corosync }) =>
+        isRegionCluster(context, corosync) ? [] : [`no cluster "${spec.region}"`],
+      ),
+    // `pcs cluster setup` runs with --force, which replaces a cluster that an interrupted run left on some nodes. No
+    // other cluster can be destroyed, because the preflight refuses nodes that have one.
+    commands: () => [
+      {
+        on: layout.first.name,
+        summary: 'create the cluster',
+        run: pcs.clusterSetupArgv(spec.region, spec.nodes, listTotemChanges(spec)),
+      },
+      ...listFirstCibCommands(context),
+    ],
+  };
+}
+
+/** Without these commands, the first start of two nodes waits 20 s for a controller that cannot exist. */
+function listFirstCibCommands(context: RegionContext): readonly Command[] {
+  const properties = listStartProperties(context.spec);
+  const call = buildGoalCall(writeFirstCibCall, { properties }, 'hacluster');
+  const nodes = Object.keys(properties).length === 0 ? [] : listNodeNames(context);
+  return nodes.map((on) => ({ on, summary: 'shorten the first start of the cluster', ...call }));
+}
+
+export function buildCorosyncTimeoutsGoal(context: RegionContext): Goal {
+  const { layout } = context;
+  const { token, consensus } = listCorosyncTimeouts(context.spec);
+  const changes = ({ corosync }: HostFacts) => listTotemChanges(context.spec, corosync);
+  return {
+    id: 'cluster/timeouts',
+    title: `Corosync has the timeouts of the region file: token ${String(token)} ms, consensus ${consensus === undefined ? 'at its default' : `${String(consensus)} ms`}`,
+    lacks: (facts) =>
+      listProblemsOnNodes(listNodeNames(context), facts, (host) =>
+        Object.entries(changes(host)).map(([name, value]) => `${name} is not ${value || 'the default'}`),
+      ),
+    commands: (facts) => {
+      const all = listNodeNames(context).flatMap((name) => Object.entries(changes(getHostFacts(facts, name))));
+      const totem = Object.fromEntries(all);
+      return [
+        { on: layout.first.name, summary: 'change Corosync’s timeouts', run: pcs.totemUpdateArgv(totem) },
+        { on: layout.first.name, summary: 'apply the timeouts to Corosync’s links', run: reloadLinkTimeoutsArgv },
+      ];
+    },
+  };
+}
+
+export function buildClusterStartedGoal(context: RegionContext): Goal {
+  const { layout } = context;
+  const all = listNodeNames(context);
+  const units = ['corosync.service', 'pacemaker.service'];
+  return {
+    id: 'cluster/started',
+    title: 'Corosync and Pacemaker run on all nodes',
+    lacks: (facts) =>
+      listProblemsOnNodes(all, facts, (host) =>
+        units.filter((unit) => getOwn(host.units, unit)?.active !== true).map((unit) => `${unit} does not run`),
+      ),
+    commands: () => [{ on: layout.first.name, summary: 'start the cluster', run: pcs.clusterStartArgv(120) }],
+  };
+}
+
+export function buildClusterEnabledGoal(context: RegionContext): Goal {
+  const all = listNodeNames(context);
+  const units = ['corosync.service', 'pacemaker.service'];
+  return {
+    id: 'cluster/enabled',
+    title: 'Corosync and Pacemaker start at boot',
+    lacks: (facts) =>
+      listProblemsOnNodes(all, facts, (host) =>
+        units.filter((unit) => getOwn(host.units, unit)?.enabled !== true).map((unit) => `${unit} is not enabled`),
+      ),
+    // `systemctl enable` on each node does the same as `pcs cluster enable --all`, ten times faster.
+    commands: () =>
+      all.map((name) => ({ on: name, summary: 'enable the cluster', run: ['systemctl', 'enable', ...units] as const })),
+  };
+}
+
+export function buildNodesOnlineGoal(context: RegionContext): Goal {
+  const all = listNodeNames(context);
+  return {
+    id: 'cluster/online',
+    title: 'all nodes are online and have quorum',
+    withinSeconds: 120,
+    lacks: (facts) => {
+      const cluster = findClusterFacts(facts)?.status;
+      if (cluster === undefined) return ['Pacemaker does not answer'];
+      const offline = all
+        .filter((name) => findValueForNode(cluster.nodes, name)?.online !== true)
+        .map((name) => `${name} is not online`);
+      return cluster.quorate ? offline : [...offline, 'the cluster has no quorum'];
+    },
+    commands: () => [],
+  };
+}

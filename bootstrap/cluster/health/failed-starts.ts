@@ -1,0 +1,32 @@
+// Finds the failed starts of PostgreSQL after which a wait for a healthy region is in vain. Pure.
+import { findLastFailureTime, sumFailCounts } from '../../../lib/pacemaker/cib/operations.ts';
+import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
+import { findClusterFacts, type Facts } from '../../look/facts.ts';
+
+/** Pacemaker's next attempt may succeed after these reasons. A start that has timed out has no code. */
+const passingCodes: readonly (string | undefined)[] = [
+  undefined,
+  'ATTRIBUTE_NOT_WRITTEN',
+  'CLONE_REFUSED',
+  'CLUSTER_UNREADABLE',
+  'FOREIGN_HISTORY',
+  'LOCKED',
+  'RECOVERY_STALLED',
+  'REJOIN_FAILED',
+  'UNANSWERED',
+];
+
+/**
+ * Describes each start that has failed since `before`, and needs a repair. The cause of an earlier failure may be
+ * repaired already.
+ */
+export function listFailedStarts(resource: string, facts: Facts, before: Facts): readonly string[] {
+  const readFailureTime = (at: Facts, node: string): number => {
+    const values = findValueForNode(findClusterFacts(at)?.status.nodes, node)?.attributes.reboot ?? {};
+    return sumFailCounts(values, resource) === Infinity ? (findLastFailureTime(values, resource) ?? 0) : 0;
+  };
+  return (findClusterFacts(facts)?.exitReasons ?? [])
+    .filter(({ node }) => readFailureTime(facts, node) > readFailureTime(before, node))
+    .filter(({ reason }) => !passingCodes.includes(/^\[([A-Z_]+)\]/.exec(reason)?.[1]))
+    .map(({ node, reason }) => `PostgreSQL did not start on ${node}: ${reason}`);
+}

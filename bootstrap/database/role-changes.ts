@@ -1,0 +1,133 @@
+// Compares the roles of a primary with the region file. A stored password that matches stays as it is: a new verifier
+// has another salt, and a pooler that has copied the former one could no longer log in.
+import { getOwn } from '../../lib/own-property.ts';
+import { healthRole, healthRoleSql } from '../../lib/postgres/server/health-role.ts';
+import { matchesMd5Verifier, matchesVerifier } from '../../lib/postgres/sql/password-verifier.ts';
+import { listRegionRules } from '../../region/access/region-rules.ts';
+import type { RegionSpec } from '../../region/file/schema.ts';
+import type { RegionContext } from '../context.ts';
+import {
+  formatAlterRoleSql,
+  formatCreateRoleSql,
+  formatRewindGrantsSql,
+  listAttributeCorrections,
+  listRevocations,
+  listRolePasswords,
+  listRoles,
+  publicPasswords,
+  type Correction,
+  type WantedRole,
+} from './roles.ts';
+import type { ServerFacts, HostFacts } from '../look/facts.ts';
+import { listMissingLoginClauses } from './replication-login.ts';
+import { isCarried, parseAccessFile, type AccessRule } from '../../region/access/access-file.ts';
+import { needsScram } from '../../region/access/password-form.ts';
+
+type PrimaryFacts = Extract<ServerFacts, { state: 'primary' }>;
+
+/** `creation`: the SQL that must run before the `sql` of any role. `effect`: what clients notice. */
+export type RoleChange = Correction & Readonly<{ role: string; creation?: string; effect?: string | undefined }>;
+
+export function listRoleChanges(context: RegionContext, { server, access = '' }: HostFacts): readonly RoleChange[] {
+  if (server.state !== 'primary') return [];
+  const carried = parseAccessFile(access, context.layout.version)
+    .filter(isCarried)
+    .map(({ rule }) => rule)
+    .filter((rule) => typeof rule === 'object');
+  return [
+    ...listPublicPasswordRemovals(server),
+    ...listWithdrawals(context, server),
+    ...listRoles(context.spec).flatMap((role) => findRoleChange(context, server, role, carried) ?? []),
+    ...listHealthRoleChanges(server),
+  ];
+}
+
+function listWithdrawals(
+  { spec, formerRoles = [] }: RegionContext,
+  { attributes }: PrimaryFacts,
+): readonly RoleChange[] {
+  return [...Map.groupBy(formerRoles, ({ name }) => name)].flatMap(([role, versions]) => {
+    const wanted = listRoles(spec).find(({ name }) => name === role);
+    const all = versions.flatMap((former) => listRevocations(former, wanted, getOwn(attributes, role) ?? []));
+    const rights = new Map(all.map(({ says, sql }) => [says, sql]));
+    if (rights.size === 0) return [];
+    const says = `role ${role} has what the region file no longer gives it: ${[...rights.keys()].join(', ')}`;
+    const effect = rights.has('login') ? `role ${role} can no longer log in; its open sessions stay` : undefined;
+    return { role, says, sql: [...rights.values()].join(''), effect };
+  });
+}
+
+/** Also covers the roles that the region file no longer names. */
+function listPublicPasswordRemovals({ roles }: PrimaryFacts): readonly RoleChange[] {
+  return [...publicPasswords]
+    .filter(([role, password]) => matchesVerifier(getOwn(roles, role) ?? '', password))
+    .map(([role]) => ({
+      role,
+      says: `role ${role} has a publicly known password`,
+      sql: formatAlterRoleSql(role, 'PASSWORD NULL'),
+    }));
+}
+
+function listHealthRoleChanges({ roles, attributes }: PrimaryFacts): readonly RoleChange[] {
+  const change = (lack: string) => [{ role: healthRole, says: `role ${healthRole} ${lack}`, sql: healthRoleSql }];
+  if (roles[healthRole] === undefined) return change('of cfha serve is missing');
+  return attributes[healthRole]?.includes('no archive status') === true
+    ? change('may not list the files that wait for the archiver')
+    : [];
+}
+
+function findRoleChange(
+  context: RegionContext,
+  server: PrimaryFacts,
+  wanted: WantedRole,
+  carried: readonly AccessRule[],
+): RoleChange | undefined {
+  const { name: role } = wanted;
+  const stored = getOwn(server.roles, role);
+  const password = listPasswordCorrections(context, role, stored ?? '', carried);
+  const all = [...password, ...listRightCorrections(context, server, wanted)];
+  const sql = all.map((one) => one.sql).join('');
+  if (stored === undefined) return { role, says: `role ${role} is missing`, creation: formatCreateRoleSql(role), sql };
+  if (all.length === 0) return undefined;
+  const effect =
+    password.length > 0 && stored !== '' && role !== context.spec.postgres.replication.user
+      ? `role ${role} gets a new password verifier: a pooler that has copied the former one needs the new one`
+      : undefined;
+  const says = `role ${role} differs from the region file: ${all.map((one) => one.says).join(', ')}`;
+  return { role, says, sql, effect };
+}
+
+function listRightCorrections(context: RegionContext, server: PrimaryFacts, role: WantedRole): readonly Correction[] {
+  const found = getOwn(server.attributes, role.name);
+  if (role.name !== context.spec.postgres.replication.user) return listAttributeCorrections(role, found);
+  const rewind = { says: 'not all rights that pg_rewind needs', sql: formatRewindGrantsSql(role.name) };
+  if (found === undefined) return [...listAttributeCorrections(role), rewind];
+  return [
+    // `listLoginRepairs` sends these, in a commit that waits for no standby.
+    ...listMissingLoginClauses(context, server).map((clause) => ({ says: `the standbys need ${clause}`, sql: '' })),
+    ...(found.includes('no rewind') ? [rewind] : []),
+  ];
+}
+
+function listPasswordCorrections(
+  context: RegionContext,
+  role: string,
+  stored: string,
+  carried: readonly AccessRule[],
+): readonly Correction[] {
+  const password = getOwn(listRolePasswords(context.spec, context.passwords), role);
+  const verifier = getOwn(context.verifiers, role);
+  if (password === undefined || verifier === undefined || matchesVerifier(stored, password)) return [];
+  const sql = formatAlterRoleSql(role, `PASSWORD '${verifier}'`);
+  if (!matchesMd5Verifier(stored, { role, password })) return [{ says: 'different password', sql }];
+  const mustChange = context.adoption === 'adopt' || hasScramRule(context.spec, role, carried);
+  return mustChange ? [{ says: 'the password is stored as md5, and must be SCRAM', sql }] : [];
+}
+
+/** `carried`: the rules of an old server. */
+export function hasScramRule(spec: RegionSpec, role: string, carried: readonly AccessRule[] = []): boolean {
+  const rules = listRegionRules(spec);
+  const select = (wanted: boolean): readonly AccessRule[] =>
+    rules.filter(({ isLast }) => isLast === wanted).map(({ rule }) => rule);
+  return needsScram(role, { first: select(false), carried, last: select(true) });
+}

@@ -1,0 +1,117 @@
+// Compares a region file, its secrets and its certificates with the region's record and its nodes.
+import { statSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { resolve } from 'node:path';
+import type { ChangeEntry } from '../../../lib/changes/entry.ts';
+import { readChanges } from '../../../lib/changes/store.ts';
+import { realPath } from '../../../lib/host/files/disk.ts';
+import { resolveConfiguredPath } from '../../../lib/host/files/transfer.ts';
+import type { Hosts } from '../../../lib/host/hosts.ts';
+import { OperationalError } from '../../../lib/host/processes/exec.ts';
+import { getOwn } from '../../../lib/own-property.ts';
+import type { RegionContext } from '../../context.ts';
+import { settingsFilePath } from '../../../region/inventory/paths.ts';
+import type { Facts } from '../../look/facts.ts';
+import { toMapping } from '../../../region/file/consistency/untyped-values.ts';
+import type { BootstrapRequest, BootstrapRunContext } from '../../request.ts';
+import { listSecrets } from '../secrets.ts';
+import { compareCertificates } from './certificates.ts';
+import type { Difference } from '../../../lib/changes/difference.ts';
+import { compareFiles, nameKey, parseContent } from './file-differences.ts';
+import { readPresentFiles, type PresentFile } from './present-files.ts';
+import { hideSecretValues } from '../../../region/file/public-file.ts';
+import { completeRecordedFile } from '../../../region/file/safe-defaults.ts';
+import { compareSecret, listSecretPlaces, listSourcedSecrets, type NamedSecret, type SecretState } from './secrets.ts';
+import { parseChosenSettings } from './settings.ts';
+import { locateStamp, readStamp, sealSecret, type Stamp } from './stamp.ts';
+import { listMissed, selectApplications, type SecretEvidence } from './undone.ts';
+
+/** What a review needs of a run. */
+export type ReviewedRun = Pick<BootstrapRunContext, 'context' | 'changedNodes' | 'log'> &
+  Readonly<{ hosts: Pick<Hosts, 'run'>; request: Pick<BootstrapRequest, 'file' | 'mayUndo' | 'removed'> }>;
+
+export type Comparison = Readonly<{
+  /** The entries that have applied a file, and those of them that the folder has not seen. */
+  entries: readonly ChangeEntry[];
+  missed: readonly ChangeEntry[];
+  /** Such as `ws1:/home/anna/prod`. */
+  folder: string;
+  /** The contents of the last file and of this one, without secrets. */
+  applied: unknown;
+  wanted: unknown;
+  values: readonly Difference[];
+  certificates: readonly Difference[];
+  secrets: readonly (NamedSecret & SecretEvidence)[];
+  /** A cfha.conf that differs. */
+  settingsFile: PresentFile | undefined;
+}>;
+
+async function readApplications({ hosts }: ReviewedRun, facts: Facts): Promise<readonly ChangeEntry[]> {
+  const names = Object.keys(facts.hosts);
+  const { entries, missing } = await readChanges({ names, run: hosts.run });
+  const [first] = missing;
+  if (first !== undefined && missing.length === names.length)
+    throw new OperationalError(`${first.node}: the record of changes cannot be read: ${first.problem}`);
+  return selectApplications(entries);
+}
+
+/** `facts`: those of the nodes that have the region's data. */
+export async function compareWithRegion(run: ReviewedRun, facts: Facts): Promise<Comparison> {
+  const {
+    context,
+    request: { file },
+  } = run;
+  const entries = await readApplications(run, facts);
+  const files = await readPresentFiles(context, run.hosts, facts);
+  const settingsFile = files.find(
+    ({ path, present, wanted }) => path === settingsFilePath(context.layout) && present !== wanted,
+  );
+  const content = file.content ?? parseContent(file.text);
+  const { content: wanted, hidden } = hideSecretValues(content, listSecrets(context));
+  const text = entries.findLast(({ regionFile }) => regionFile !== undefined)?.regionFile;
+  const applied =
+    text === undefined ? guessAppliedFile(context, content, settingsFile) : completeRecordedFile(parseContent(text));
+  const stamp = readStamp(locateStamp(file.folder, context.spec.region));
+  const folder = `${hostname()}:${realPath(file.folder)}`;
+  const places = listSecretPlaces(context, facts, files);
+  const inline = hidden
+    .filter(({ path }) => path.at(-1) !== 'command')
+    .map(({ path, value }) => ({ key: nameKey(content, path), value, file: resolve(file.name) }));
+  const secrets = [...listSourcedSecrets(context, content), ...inline].map((secret) => ({
+    ...secret,
+    state: compareSecret(secret, facts, places),
+    sinceStamp: compareWithStamp(secret, stamp, entries),
+    savedMs:
+      secret.file === undefined
+        ? undefined
+        : statSync(resolveConfiguredPath(file.folder, secret.file), { throwIfNoEntry: false })?.mtimeMs,
+  }));
+  const missed = listMissed(entries, folder, stamp?.changes ?? []);
+  const certificates = compareCertificates(context, files);
+  return {
+    entries,
+    missed,
+    folder,
+    applied,
+    wanted,
+    values: compareFiles(applied, wanted),
+    certificates,
+    secrets,
+    settingsFile,
+  };
+}
+
+/** An earlier release has recorded no file, but cfha.conf has the settings. */
+function guessAppliedFile(context: RegionContext, content: unknown, file: PresentFile | undefined): unknown {
+  const top = toMapping(content);
+  const settings = file && { settings: parseChosenSettings(file.present) };
+  return hideSecretValues({ ...top, postgres: { ...toMapping(top['postgres']), ...settings } }, listSecrets(context))
+    .content;
+}
+
+function compareWithStamp(secret: NamedSecret, stamp: Stamp | undefined, entries: readonly ChangeEntry[]): SecretState {
+  const seal = getOwn(stamp?.seals, secret.key);
+  const salt = entries.at(-1)?.source?.salt;
+  if (seal === undefined || salt === undefined) return 'unknown';
+  return seal === sealSecret(salt, secret) ? 'same' : 'differs';
+}
