@@ -21,8 +21,8 @@ const pureByHeader = globSync(`{${folders.join(',')},packaging}/**/*.ts`, { cwd:
 const doors = [
   '^lib/host/(clock|connections|screen|terminal)\\.ts$',
   '^lib/host/files/(as-owner|bounded-read|directories|disk|file-lock|open-file|tree)\\.ts$',
-  '^lib/host/processes/(local|processes|signals|spawn|ssh)\\.ts$',
-  '^lib/host/relay/(caller-end|conversation|node-end|node-relay)\\.ts$',
+  '^lib/host/processes/(long-running|processes|signals|spawn|ssh)\\.ts$',
+  '^lib/host/relay/(caller-end|node-end|node-relay)\\.ts$',
   '^lib/host/ssh/',
   '^lib/host/network/(http|own-addresses|port-probe)\\.ts$',
   '^lib/postgres/client/session\\.ts$',
@@ -128,7 +128,7 @@ module.exports = {
       name: 'one-door-to-processes',
       severity: 'error',
       from: { path: programs, pathNot: '^lib/host/' },
-      to: { path: '(^node:)?child_process$|node_modules/execa' },
+      to: { path: '(^node:)?child_process$' },
     },
     {
       name: 'nobody-imports-main',

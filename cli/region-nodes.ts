@@ -33,7 +33,7 @@ export async function openRegionNodes(
 
 /** Returns Pacemaker's name of this node, or the host name while Pacemaker does not answer. */
 export async function readOwnNodeName(): Promise<string> {
-  const { localExec } = await import('../lib/host/processes/local.ts');
+  const { localExec } = await import('../lib/host/processes/spawn.ts');
   const { readLocalName } = await import('../lib/pacemaker/attributes.ts');
   return (await readLocalName(localExec)) || hostname();
 }

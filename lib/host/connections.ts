@@ -5,7 +5,8 @@ import type { Hosts } from './hosts.ts';
 import { startLockHolder } from './processes/long-running.ts';
 import { resolveConfiguredPath } from './files/transfer.ts';
 import { isOwnAddress } from './network/own-addresses.ts';
-import { localExec, type CommandWithInputFile } from './processes/local.ts';
+import type { Command } from './processes/exec.ts';
+import { localExec } from './processes/spawn.ts';
 import type { KeepAlive, SshSettings } from './ssh/ssh.ts';
 import { regionVariable } from '../region-variable.ts';
 import type { NamedTarget } from './ssh/logins.ts';
@@ -50,7 +51,7 @@ export function openConnections(routes: readonly Route[], alive: KeepAlive): Con
 }
 
 /** A cfha that the present change starts on a node must not be refused because of that change's lock. */
-function markAsStep(command: CommandWithInputFile): CommandWithInputFile {
+function markAsStep(command: Command): Command {
   const owner = getCurrentChange()?.getLockOwner();
   return owner === undefined ? command : { ...command, env: { ...command.env, [stepVariable]: owner } };
 }

@@ -1,10 +1,9 @@
 // The hosts on which a command of cfha runs programs: the nodes of a region, the hosts of a pair, or this host alone.
 import { callWith, type CallOptions, type NodeCall } from './node-calls/call.ts';
-import { OperationalError, type Argv, type Exec, type Result } from './processes/exec.ts';
-import type { CommandWithInputFile } from './processes/local.ts';
+import { OperationalError, type Argv, type Exec, type Result, type Command } from './processes/exec.ts';
 import { sshFailureCode } from './ssh/ssh.ts';
 
-export type HostCommand = CommandWithInputFile & {
+export type HostCommand = Command & {
   /** The command runs beside the others of its run. Otherwise a run's commands on one node wait for each other. */
   readonly isBeside?: boolean;
 };

@@ -2,7 +2,7 @@
 // root can confine a program. So the job starts a shell before it gives up root's rights, and sends its requests to
 // that shell.
 import { OperationalError, type Argv } from '../host/processes/exec.ts';
-import { startLineDialogue } from '../host/processes/long-running.ts';
+import { startConversation } from '../host/processes/long-running.ts';
 import { confinementArgv, listConfinementWords, type ConfinedView } from '../postgres/second-server/confinement.ts';
 
 const endMark = 'cfha-confine ended';
@@ -46,9 +46,11 @@ export function startConfinedLauncher(user: string): ConfinedLauncher {
     running?.end(code);
     running = undefined;
   };
-  const shell = startLineDialogue(
-    ['sh', '-c', confinedProgramScripts.launcher, 'launcher', ...confinementArgv(user)],
-    (line) => (line.startsWith(endMark) ? finish(Number(line.slice(endMark.length))) : running?.onLine(line)),
+  const shell = startConversation(
+    { argv: ['sh', '-c', confinedProgramScripts.launcher, 'launcher', ...confinementArgv(user)] },
+    {
+      onLine: (line) => (line.startsWith(endMark) ? finish(Number(line.slice(endMark.length))) : running?.onLine(line)),
+    },
   );
   const shellEnded = shell.ended.then(() => 125);
   return {

@@ -8,7 +8,7 @@ import {
 } from '../../meta/job-results.ts';
 import { timeOfDayMs } from '../host/clock.ts';
 import { cleanLine } from '../host/foreign-text.ts';
-import { startLineInputProgram } from '../host/processes/long-running.ts';
+import { startConversation } from '../host/processes/long-running.ts';
 import type { NodeView } from '../pacemaker/cib/region-view.ts';
 
 export type Publisher = {
@@ -27,11 +27,11 @@ done`;
 
 /** Root must call this function. */
 export function startNodePublisher({ name, attributes }: NodeView): Publisher {
-  const { write, end } = startLineInputProgram(['sh', '-c', publishScript, 'publish', name]);
+  const { write, end, readErrors } = startConversation({ argv: ['sh', '-c', publishScript, 'publish', name] });
   return {
     publish: (job, problem) =>
       write(`${buildJobAttributeName(job)} ${formatNextResult(readJobResult(attributes, job), problem)}`),
-    end,
+    end: async () => ((await end()) === 0 ? undefined : readErrors()),
   };
 }
 

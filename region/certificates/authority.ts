@@ -10,7 +10,7 @@ import { readSmallFile } from '../../lib/host/files/transfer.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
 import { isAddress } from '../../lib/host/network/address.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { localExec } from '../../lib/host/processes/local.ts';
+import { localExec } from '../../lib/host/processes/spawn.ts';
 import { describeSystemError } from '../../lib/host/system-error.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import type { RegionSpec } from '../file/schema.ts';

@@ -5,7 +5,7 @@ import { dirname } from 'node:path';
 import { removeDirectoryTree } from '../../lib/host/files/directories.ts';
 import { OperationalError, type Argv, type Result } from '../../lib/host/processes/exec.ts';
 import { asUserArgv } from '../../lib/host/identity.ts';
-import { localExec } from '../../lib/host/processes/local.ts';
+import { localExec } from '../../lib/host/processes/spawn.ts';
 import { openRegularFile, hashOpenFile } from '../../lib/host/files/open-file.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { sshCommand } from '../../lib/host/ssh/ssh.ts';
@@ -25,16 +25,16 @@ import { warnOfRejoin } from '../rules/loss/rejoin-warning.ts';
 const daySeconds = 86_400;
 
 /**
- * Runs `cfha sites receive-backup` on the first site, over ssh. `inputHandle`: the file descriptor of the backup to
+ * Runs `cfha sites receive-backup` on the first site, over ssh. `inputFile`: the file descriptor of the backup to
  * send.
  */
-async function runReceiveBackup(site: Site, call: BackupCall, inputHandle?: number): Promise<void> {
+async function runReceiveBackup(site: Site, call: BackupCall, inputFile?: number): Promise<void> {
   const target = { ...site.spec.ssh, address: site.spec.first.address };
   const remote = siteCallArgv(target.user, call);
   const ssh = sshCommand(target, 'none', remote);
   expectSuccess(
     `ssh ${target.user}@${site.spec.first.host}`,
-    await localExec({ ...ssh, timeoutMs: daySeconds * 1000, ...(inputHandle === undefined ? {} : { inputHandle }) }),
+    await localExec({ ...ssh, timeoutMs: daySeconds * 1000, ...(inputFile === undefined ? {} : { inputFile }) }),
   );
 }
 
@@ -97,11 +97,11 @@ export async function sendBackup(site: Site, systemId: string): Promise<void> {
 
 /** Runs a program as the service user, with the received backup as standard input. */
 async function runWithBackupAsInput(site: Pick<Site, 'spec' | 'user'>, argv: Argv): Promise<Result> {
-  const inputHandle = openBackup(site.spec);
+  const inputFile = openBackup(site.spec);
   try {
-    return await localExec({ argv: asUserArgv(site.user, argv), inputHandle, timeoutMs: daySeconds * 1000 });
+    return await localExec({ argv: asUserArgv(site.user, argv), inputFile, timeoutMs: daySeconds * 1000 });
   } finally {
-    closeSync(inputHandle);
+    closeSync(inputFile);
   }
 }
 

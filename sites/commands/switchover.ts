@@ -4,7 +4,7 @@
 import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
 import { execAs } from '../../lib/host/identity.ts';
 import { canConnect } from '../../lib/host/network/port-probe.ts';
-import { localExec } from '../../lib/host/processes/local.ts';
+import { localExec } from '../../lib/host/processes/spawn.ts';
 import { sshCommand } from '../../lib/host/ssh/ssh.ts';
 import { findShutdownCheckpoint } from '../../lib/postgres/data/controldata.ts';
 import { controlDataArgv } from '../../lib/postgres/data/controldata.ts';

@@ -2,7 +2,7 @@
 // other site has sent.
 import { readShortInput } from '../../lib/host/files/open-file.ts';
 import type { Argv, Command } from '../../lib/host/processes/exec.ts';
-import { localExec } from '../../lib/host/processes/local.ts';
+import { localExec } from '../../lib/host/processes/spawn.ts';
 import { continueAsOwnCommand } from '../../lib/host/processes/own-executable.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import type { PairHost } from '../config/site.ts';

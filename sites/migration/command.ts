@@ -3,7 +3,7 @@
 import { resolve } from 'node:path';
 import { takeFileLock } from '../../lib/host/files/file-lock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { localExec } from '../../lib/host/processes/local.ts';
+import { localExec } from '../../lib/host/processes/spawn.ts';
 import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
 import { parseJson } from '../../lib/json.ts';

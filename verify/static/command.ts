@@ -9,7 +9,7 @@ import { connectHosts, selectConnectionMode, useThisHost } from '../../lib/host/
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { localExec } from '../../lib/host/processes/local.ts';
+import { localExec } from '../../lib/host/processes/spawn.ts';
 import { limits } from '../../lib/limits.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { isFailedCheck, judgeStaticChecks } from './checks.ts';

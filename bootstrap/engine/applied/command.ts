@@ -2,7 +2,7 @@
 import { readChanges } from '../../../lib/changes/store.ts';
 import { getRealUid } from '../../../lib/host/identity.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
-import { localExec } from '../../../lib/host/processes/local.ts';
+import { localExec } from '../../../lib/host/processes/spawn.ts';
 import { runReportingErrors, type Output } from '../../../lib/host/terminal.ts';
 import { formatAppliedFile } from './printed-file.ts';
 

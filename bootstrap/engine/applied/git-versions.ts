@@ -1,7 +1,7 @@
 // Reads the last versions of a region file from git. They show that a checkout had a change before it took the change
 // back.
 import { basename } from 'node:path';
-import { localExec } from '../../../lib/host/processes/local.ts';
+import { localExec } from '../../../lib/host/processes/spawn.ts';
 
 /** `untilMs`: when the next version was written. */
 export type GitVersion = Readonly<{ text: string; untilMs: number }>;

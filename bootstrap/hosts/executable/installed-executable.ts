@@ -1,7 +1,7 @@
 // Inspects the cfha executable that is installed on a node, and tests the new executable there before the replacement.
 import { callNode, findLastLine, type Hosts } from '../../../lib/host/hosts.ts';
 import type { Argv } from '../../../lib/host/processes/exec.ts';
-import { localExec } from '../../../lib/host/processes/local.ts';
+import { localExec } from '../../../lib/host/processes/spawn.ts';
 import { parseVersionLine } from '../../../meta/program-version.ts';
 import type { RegionContext } from '../../context.ts';
 import { executablePath } from '../../../region/inventory/paths.ts';

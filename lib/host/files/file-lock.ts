@@ -1,7 +1,6 @@
 // Locks a root-owned file with flock(2). The kernel releases the lock when the process ends, for any reason. Node.js
 // has no flock, so this process passes an open file to the program flock of util-linux. The lock belongs to the open
 // file, and remains with this process after flock has ended. https://man7.org/linux/man-pages/man2/flock.2.html
-import { spawn } from 'node:child_process';
 import { closeSync, constants, fchmodSync, fstatSync, ftruncateSync, openSync, statSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -10,7 +9,8 @@ import { parseJson } from '../../json.ts';
 import { monotonicMs } from '../clock.ts';
 import { readBoundedText } from './bounded-read.ts';
 import { makeDirectory } from './disk.ts';
-import { programPath, OperationalError } from '../processes/exec.ts';
+import { OperationalError } from '../processes/exec.ts';
+import { localExec } from '../processes/spawn.ts';
 import { cleanLine } from '../foreign-text.ts';
 import { getOwnIdentity } from '../identity.ts';
 import { findProcess, getOwnPid } from '../processes/processes.ts';
@@ -87,21 +87,11 @@ function openLockFile(file: string): number {
 }
 
 /** Locks an open file. Returns false if another process holds the lock. */
-function runFlock(handle: number): Promise<boolean> {
-  return new Promise((resolve, reject) => {
-    const argv = ['--exclusive', '--nonblock', '--conflict-exit-code', String(lockConflictCode), '3'];
-    const child = spawn('flock', argv, {
-      detached: true,
-      stdio: ['ignore', 'ignore', 'ignore', handle],
-      cwd: '/',
-      env: { PATH: programPath },
-    });
-    const fail = (why: string): void => reject(new OperationalError(`flock: ${why}`));
-    child.on('error', ({ message }) => fail(message));
-    child.on('exit', (code) =>
-      code === 0 || code === lockConflictCode ? resolve(code === 0) : fail(`exit code ${String(code)}`),
-    );
-  });
+async function runFlock(inputHandle: number): Promise<boolean> {
+  const argv = ['flock', '--exclusive', '--nonblock', '--conflict-exit-code', String(lockConflictCode), '0'] as const;
+  const { code, failure } = await localExec({ argv, inputHandle });
+  if (code === 0 || code === lockConflictCode) return code === 0;
+  throw new OperationalError(`flock: ${failure ?? `exit code ${String(code)}`}`);
 }
 
 /**

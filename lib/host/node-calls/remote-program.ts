@@ -5,8 +5,7 @@ import { statSync } from 'node:fs';
 import { machine } from 'node:os';
 import { executablePath } from '../../../meta/executable-path.ts';
 import { formatSize } from '../../units/size.ts';
-import type { Argv, Result } from '../processes/exec.ts';
-import type { CommandWithInputFile, ExecWithInputFile } from '../processes/local.ts';
+import type { Argv, Result, Command, Exec } from '../processes/exec.ts';
 import type { LockHolderStartResult } from '../processes/long-running.ts';
 import { findRunningExecutable } from '../processes/own-executable.ts';
 import { sshFailureCode } from '../ssh/ssh.ts';
@@ -14,7 +13,7 @@ import { readBuildId } from './build-id.ts';
 import { buildVariable, findCallIndex, otherBuildCode, withProgram } from './protocol.ts';
 
 type Connection = Readonly<{
-  exec: ExecWithInputFile;
+  exec: Exec;
   /** Starts a program that lives until the connection is closed. */
   hold: (argv: Argv) => Promise<LockHolderStartResult>;
 }>;
@@ -52,9 +51,9 @@ shift; exec "$@"`;
 const hasNotStarted = ({ code }: Result): boolean => code === 126 || code === 127 || code === otherBuildCode;
 
 /** Returns the `exec` of a connection, which also runs node calls. `host`: the name for messages. */
-export function addNodeCalls(host: string, connection: Connection): ExecWithInputFile {
+export function addNodeCalls(host: string, connection: Connection): Exec {
   let copy: Promise<Copy | Result> | undefined;
-  const run = (command: CommandWithInputFile, place: Copy | Result | undefined): Promise<Result> =>
+  const run = (command: Command, place: Copy | Result | undefined): Promise<Result> =>
     connection.exec({
       ...command,
       env: { ...command.env, [buildVariable]: readBuildId() },
@@ -63,7 +62,7 @@ export function addNodeCalls(host: string, connection: Connection): ExecWithInpu
           ? withProgram(command.argv, installedProgram)
           : [...place.opener, ...withProgram(command.argv, ['/proc/self/fd/9'])],
     });
-  const call = async (command: CommandWithInputFile, executable: string): Promise<Result> => {
+  const call = async (command: Command, executable: string): Promise<Result> => {
     const earlier = copy;
     const first = await run(command, await earlier);
     if (!hasNotStarted(first)) return first;

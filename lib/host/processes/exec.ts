@@ -8,13 +8,15 @@ export type Command = {
   readonly argv: Argv;
   /** The text for the program's standard input. Secrets belong here, never in `argv`. */
   readonly input?: string;
+  /** The path or the handle of a local file that is too large for memory. Its whole content follows `input`. */
+  readonly inputFile?: string | number;
   /** Environment variables in addition to PATH and LC_ALL=C. The program inherits no other variables. */
   readonly env?: Readonly<Record<string, string>>;
   /** The working directory of the program. */
   readonly cwd?: string;
   /** The user who runs the program. */
   readonly as?: { readonly uid: number; readonly gid: number };
-  /** The time after which the program is killed, in ms. */
+  /** The time after which the program is killed, in ms. The result does not wait for the program's descendants. */
   readonly timeoutMs?: number;
   /**
    * The size limit of each output stream in characters; 64 million by default. A program that writes more is killed and

@@ -1,9 +1,67 @@
-// Runs a program in the background for as long as cfha needs it. The program ends when its standard input is closed.
+// Exchanges lines with a program that runs for as long as cfha needs it. The program may hang, as ssh does when its host
+// has lost its power.
 import { createInterface } from 'node:readline';
-import { execa } from 'execa';
-import { startConversation } from '../relay/conversation.ts';
-import { programPath, type Argv } from './exec.ts';
 import { cleanOutputEnd } from '../foreign-text.ts';
+import { startWithoutTerminal } from '../isolation/own-session.ts';
+import { OperationalError, type Argv, type Invocation } from './exec.ts';
+import { startProgram } from './spawn.ts';
+
+export type Conversation = Readonly<{
+  pid?: number | undefined;
+  write: (line: string) => void;
+  /** Closes the program's input, and returns `ended`. */
+  end: () => Promise<number | undefined>;
+  /** Ends the program, and waits for none of its output. */
+  abandon: () => void;
+  /** Closes the pipes, and lets this process exit while the program still runs. */
+  detach: () => void;
+  /** The exit code, after all output; undefined if the program was killed or could not be started. */
+  ended: Promise<number | undefined>;
+  /** Returns the last part of the standard error. */
+  readErrors: () => string;
+}>;
+
+type Listeners = Readonly<{ onLine?: (line: string) => void; onErrorOutput?: (text: string) => void }>;
+
+/**
+ * The program has its own session, so Ctrl-C reaches only cfha. If root starts the program, it keeps running as root,
+ * even after this process has changed to another user.
+ */
+export function startConversation(command: Invocation, { onLine, onErrorOutput }: Listeners = {}): Conversation {
+  const child = startProgram(command, 'pipe', true);
+  let errors = '';
+  const takeErrors = (text: string): void => {
+    errors = cleanOutputEnd(errors + text);
+    onErrorOutput?.(text);
+  };
+  createInterface({ input: child.stdout }).on('line', (line) => onLine?.(line));
+  child.stderr.setEncoding('utf8').on('data', takeErrors);
+  child.on('error', ({ message }) => takeErrors(`${message}\n`));
+  // A write fails if the program has ended, which `ended` reports.
+  child.stdin?.on('error', () => undefined);
+  const ended = new Promise<number | undefined>((resolve) =>
+    child.on('close', (code) => resolve(code === null || code < 0 ? undefined : code)),
+  );
+  return {
+    pid: child.pid,
+    write: (line) => void child.stdin?.write(`${line}\n`),
+    end: () => {
+      child.stdin?.end();
+      return ended;
+    },
+    abandon: () => {
+      child.kill('SIGKILL');
+      // A child of the program, such as ssh's ProxyCommand, may keep the pipes open.
+      for (const pipe of child.stdio) pipe?.destroy();
+    },
+    detach: () => {
+      for (const pipe of child.stdio) pipe?.destroy();
+      child.unref();
+    },
+    ended,
+    readErrors: () => errors,
+  };
+}
 
 export type LockHolder = Readonly<{
   pid?: number | undefined;
@@ -32,80 +90,37 @@ export async function startLockHolder(
   variables: Readonly<Record<string, string>> = {},
 ): Promise<LockHolderStartResult> {
   const waiting = new Map<string, (isPrinted: boolean) => void>();
-  let [output, errors] = ['', ''];
-  const command = { argv, env: variables };
-  const { pid, write, endInput, detach, ended } = startConversation(command, {
-    onLine: (line) => {
-      if (line !== '') output += `${line}\n`;
-      waiting.get(line)?.(true);
-    },
-    onErrorOutput: (text) => (errors = cleanOutputEnd(errors + text)),
-  });
+  let output = '';
+  const onLine = (line: string): void => {
+    if (line !== '') output += `${line}\n`;
+    waiting.get(line)?.(true);
+  };
+  const { pid, write, end, detach, ended, readErrors } = startConversation({ argv, env: variables }, { onLine });
   signal?.addEventListener('abort', detach);
   const isOver = ended.then(() => signal?.removeEventListener('abort', detach)).then(() => false);
   const waitForLine = (line: string): Promise<boolean> =>
     Promise.race([new Promise<boolean>((resolve) => waiting.set(line, resolve)), isOver]);
   if (!(await waitForLine('held')))
-    return { refused: cleanOutputEnd(output || errors).trim() || 'the program ended', code: await ended };
-  const release = async (): Promise<void> => {
-    endInput();
-    await ended;
-  };
-  return { pid, write, readOutput: () => output, waitForLine, ended, release };
+    return { refused: cleanOutputEnd(output || readErrors()).trim() || 'the program ended', code: await ended };
+  return { pid, write, readOutput: () => output, waitForLine, ended, release: async () => void (await end()) };
 }
 
-/**
- * `end` closes the program's input and waits for its exit. `end` returns the error output after a failure, otherwise
- * undefined.
- */
-type LineInputProgram = { readonly write: (line: string) => void; readonly end: () => Promise<string | undefined> };
-
-/**
- * Starts a program that reads lines from its standard input. If root starts the program, it keeps running as root, even
- * after this process has changed to another user.
- */
-export function startLineInputProgram(argv: Argv): LineInputProgram {
-  const child = startWithPipe(argv);
-  return {
-    write: (line) => void child.stdin.write(`${line}\n`),
-    end: async () => {
-      child.stdin.end();
-      const { failed, stderr } = await child;
-      return failed ? cleanOutputEnd(stderr) : undefined;
-    },
-  };
-}
-
-/** `end` closes the program's input, and waits for `ended`. */
-type LineDialogue = Pick<LineInputProgram, 'write'> & {
-  readonly ended: Promise<unknown>;
-  readonly end: () => Promise<unknown>;
-};
-
-/**
- * Like `startLineInputProgram`, but `onLine` receives each line of the program's standard output, which is not
- * collected.
- */
-export function startLineDialogue([file, ...args]: Argv, onLine: (line: string) => void): LineDialogue {
-  const child = execa(file, args, { ...pipeOptions, buffer: false, stderr: 'ignore' });
-  createInterface({ input: child.stdout }).on('line', onLine);
-  const ended = child.then(({ exitCode }) => exitCode);
-  const end = (): Promise<unknown> => {
-    child.stdin.end();
-    return ended;
-  };
-  return { write: (line) => void child.stdin.write(`${line}\n`), ended, end };
-}
-
-/** Returns the lines of a program's output, until it ends or the signal is aborted. Throws if the program fails. */
-export function followLines([file, ...args]: Argv, cancelSignal: AbortSignal): AsyncIterable<string> {
-  return execa(file, args, { extendEnv: false, env, cwd: '/', stdin: 'ignore', buffer: false, cancelSignal });
-}
-
-const env = { PATH: programPath, LC_ALL: 'C' };
-
-const pipeOptions = { reject: false, detached: true, extendEnv: false, env, cwd: '/', stdin: 'pipe' } as const;
-
-function startWithPipe([file, ...args]: Argv) {
-  return execa(file, args, pipeOptions);
+/** Returns the lines of a program's output, until it ends or the signal is aborted. Throws unless it ends well. */
+export async function* followLines(argv: Argv, signal: AbortSignal): AsyncIterable<string> {
+  signal.throwIfAborted();
+  const child = startWithoutTerminal((detached) => startProgram({ argv }, 'ignore', detached));
+  const ended = new Promise<Error | number | string | null>((resolve) =>
+    child.on('error', resolve).on('exit', (code, killedBy) => resolve(code ?? killedBy)),
+  );
+  try {
+    if (child.pid !== undefined) {
+      child.stderr.resume();
+      yield* createInterface({ input: child.stdout, signal });
+    }
+    signal.throwIfAborted();
+    const outcome = await ended;
+    if (outcome !== 0) throw new OperationalError(`${argv[0]} has ended with ${String(outcome)}`);
+  } finally {
+    child.kill();
+  }
 }

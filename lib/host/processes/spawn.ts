@@ -1,25 +1,58 @@
-// Runs programs on this host for the agent, with node:child_process alone. Loading execa would take 20 ms, which is as
-// much as all other work of a monitor action (docs/decisions/0003). cfha uses local.ts for most other programs.
+// Runs programs on this host, for the agent and for cfha (docs/decisions/0003).
 import { spawn, type ChildProcess, type ChildProcessByStdio } from 'node:child_process';
+import { createReadStream } from 'node:fs';
 import type { Readable, Writable } from 'node:stream';
 import { limits } from '../../limits.ts';
+import { waitAtMost } from '../clock.ts';
+import { encodeLosslessly } from '../files/lossless-text.ts';
+import { cleanOutputEnd } from '../foreign-text.ts';
 import { needsPipes, throughPipesArgv } from '../isolation/confined-output.ts';
 import { startWithoutTerminal } from '../isolation/own-session.ts';
 import { resolveOwnCall } from '../node-calls/own-program.ts';
-import { refuseServerProgramAsRoot } from './server-programs.ts';
+import { describeSystemError, getErrorCode } from '../system-error.ts';
 import { describeOutputExcess, programPath, type Command, type Exec, type Result } from './exec.ts';
 import { findProcess, listDescendants, sendSignal } from './processes.ts';
 import { watchProgress } from './progress.ts';
-import { cleanOutputEnd } from '../foreign-text.ts';
-import { describeSystemError, getErrorCode } from '../system-error.ts';
-import { encodeLosslessly } from '../files/lossless-text.ts';
+import { refuseServerProgramAsRoot } from './server-programs.ts';
+
+export type StreamedCommand = Command &
+  Readonly<{
+    /** An open file that the program gets as its standard input, in place of `input`. */
+    inputHandle?: number;
+    /** Receives the bytes of the standard output, which the result then lacks. */
+    onOutput?: (chunk: Buffer) => void;
+    /** Sends SIGTERM to the program and its descendants. */
+    signal?: AbortSignal | undefined;
+  }>;
+
+type Child = ChildProcessByStdio<Writable | null, Readable, Readable>;
+
+/** Starts a program by `start`, and decides whether it gets its own session. */
+type Launcher = (start: (detached: boolean) => Child) => Child;
 
 /**
- * Returns an Exec for this host. The programs get PATH, LC_ALL and the variables that `env` returns. `env` is called
- * again for each program.
+ * Returns an Exec whose programs end with this process, or with Ctrl-C. They get PATH, LC_ALL and the variables that
+ * `env` returns. `env` is called again for each program.
  */
 export function createSpawnExec(env: () => Readonly<Record<string, string>> = () => ({})): Exec {
-  return (command) => runCommand(command, env(), startWithoutTerminal);
+  return (command) => {
+    refuseServerProgramAsRoot(command);
+    return runCommand({ ...command, env: { ...env(), ...command.env } }, startWithoutTerminal);
+  };
+}
+
+/**
+ * Runs a program in its own session, so Ctrl-C at the terminal reaches only cfha. cfha can then let the program finish
+ * before stopping.
+ */
+export function localExec(command: StreamedCommand): Promise<Result> {
+  return runCommand(command, (start) => start(true));
+}
+
+/** Runs a program whose input or output is large, or no text. */
+export function runStreamed(command: StreamedCommand): Promise<Result> {
+  refuseServerProgramAsRoot(command);
+  return runCommand(command, startWithoutTerminal);
 }
 
 /**
@@ -34,114 +67,139 @@ export async function runTiedToProcess(command: Command, signal: AbortSignal, st
   signal.throwIfAborted();
   const tie = ['setpriv', '--pdeathsig=INT', 'timeout', '--signal=INT', '--kill-after=1h', '0'] as const;
   const stalled = new AbortController();
-  const result = await runCommand({ ...command, argv: [...tie, ...command.argv] }, {}, (start) => {
+  const result = await runCommand({ ...command, argv: [...tie, ...command.argv] }, (start) => {
     const child = start(true);
     if (child.pid === undefined) return child;
-    const interrupt = () => void child.kill('SIGINT');
     const endWatch = watchProgress(child.pid, stallHours * 3_600_000, () => stalled.abort());
-    for (const one of [signal, stalled.signal]) one.addEventListener('abort', interrupt);
-    child.on('exit', () => {
-      endWatch();
-      signal.removeEventListener('abort', interrupt);
-    });
-    return child;
+    for (const one of [signal, stalled.signal]) callAtAbort(child, one, () => child.kill('SIGINT'));
+    return child.on('exit', endWatch);
   });
   return stalled.signal.aborted ? { ...result, code: undefined, failure: 'timed out' } : result;
 }
 
-export type StreamedCommand = Command &
-  Readonly<{
-    /** An open file as the standard input, in place of `input`. */
-    inputHandle?: number;
-    /** Receives the bytes of the standard output, which the result then lacks. */
-    onOutput?: (chunk: Buffer) => void;
-    /** Sends SIGTERM to the program and its descendants. */
-    signal?: AbortSignal | undefined;
-  }>;
-
-/** Runs a program on this host whose input or output is large, or no text. */
-export function runStreamed(command: StreamedCommand): Promise<Result> {
-  return runCommand(command, {}, (start) => {
-    const child = startWithoutTerminal(start);
-    const { pid } = child;
-    if (pid === undefined) return child;
-    const end = (): void => {
-      const own = findProcess(pid);
-      for (const one of own === undefined ? [] : listDescendants(own)) sendSignal(one, 'SIGTERM');
-      child.kill();
-    };
-    if (command.signal?.aborted === true) end();
-    command.signal?.addEventListener('abort', end);
-    return child.on('exit', () => command.signal?.removeEventListener('abort', end));
-  });
+/** Starts a program with cfha's fixed environment, and with pipes for its output. */
+export function startProgram(
+  { argv: [program, ...args], env, cwd = '/', as }: Command,
+  input: 'pipe' | 'ignore' | number,
+  detached: boolean,
+): Child {
+  return spawn(program, args, {
+    env: { PATH: programPath, LC_ALL: 'C', ...env },
+    cwd,
+    ...as,
+    detached,
+    stdio: [input, 'pipe', 'pipe'],
+  }) as Child;
 }
 
-type Child = ChildProcessByStdio<Writable | null, Readable, Readable>;
-
-/** Starts a program by `start`, and decides whether it gets its own session. */
-type Launcher = (start: (detached: boolean) => Child) => Child;
-
-function runCommand(given: StreamedCommand, env: Readonly<Record<string, string>>, launch: Launcher): Promise<Result> {
+async function runCommand(given: StreamedCommand, launch: Launcher): Promise<Result> {
   const command = resolveOwnCall(given);
-  refuseServerProgramAsRoot(command);
   const isPiped = needsPipes(command.argv);
-  const [program, ...args] = isPiped ? throughPipesArgv(command.argv) : command.argv;
-  const options = {
-    env: { PATH: programPath, LC_ALL: 'C', ...env, ...command.env },
-    cwd: command.cwd ?? '/',
-    ...command.as,
-  };
-  return new Promise<Result>((resolve, reject) => {
-    // If the command has no input, no pipe is created for stdin, which saves one millisecond in a monitor action.
+  const argv = isPiped ? throughPipesArgv(command.argv) : command.argv;
+  // Without input no pipe is created, which saves one millisecond in a monitor action.
+  const hasInput = command.input !== undefined || command.inputFile !== undefined;
+  const input = command.inputHandle ?? (hasInput ? 'pipe' : 'ignore');
+  let hasOwnGroup = false;
+  try {
     const child = launch((detached) => {
-      const input = command.inputHandle ?? (command.input === undefined ? 'ignore' : 'pipe');
-      return spawn(program, args, { ...options, detached, stdio: [input, 'pipe', 'pipe'] }) as Child;
+      hasOwnGroup = detached;
+      return startProgram({ ...command, argv }, input, detached);
     });
-    child.on('error', reject);
-    if (child.pid === undefined) return; // the error follows, and the pipes may be missing
-    const out = { stdout: '', stderr: '' };
-    const most = command.maxOutputChars ?? limits.programOutput.max;
-    let timedOut = false;
-    const timer =
-      command.timeoutMs === undefined
-        ? undefined
-        : setTimeout(() => {
-            timedOut = true;
-            child.kill('SIGKILL');
-          }, command.timeoutMs);
-    const collect = (name: 'stdout' | 'stderr') =>
-      child[name].setEncoding('utf8').on('data', (text: string) => {
-        if (out[name].length < most) out[name] += text;
-        else child.kill('SIGKILL');
-        if (name === 'stderr') command.onErrorOutput?.(text);
-      });
-    if (command.onOutput === undefined) collect('stdout');
-    else child.stdout.on('data', command.onOutput);
-    collect('stderr');
-    // A program may end without reading its input. The resulting write error is ignored, because the exit code shows
-    // whether the program failed.
-    child.stdin?.on('error', () => undefined);
-    child.stdin?.end(encodeLosslessly(command.input ?? ''));
-    const end = (rest: Pick<Result, 'code' | 'failure'>) => {
-      clearTimeout(timer);
-      resolve({ stdout: out.stdout, stderr: cleanOutputEnd(out.stderr), ...rest });
-    };
-    // The code waits for 'exit' and not for 'close', because a server that pg_ctl has started keeps the pipes open.
-    child.on('exit', (code: number | null) => {
-      void waitForOutput(child, isPiped || command.onOutput !== undefined).then(() => {
-        child.stdout.destroy();
-        child.stderr.destroy();
-        end(
-          code === null || isOutputTooLong(out, most)
-            ? {
-                code: undefined,
-                failure: isOutputTooLong(out, most) ? describeOutputExcess(most) : timedOut ? 'timed out' : 'killed',
-              }
-            : { code },
-        );
-      });
+    return await supervise(child, command, { hasOwnGroup, hasLateOutput: isPiped || command.onOutput !== undefined });
+  } catch (error) {
+    return describeFailedStart(error);
+  }
+}
+
+/** Feeds a program, collects its output, and holds it to the limits of its command. Throws if it cannot start. */
+async function supervise(
+  child: Child,
+  command: StreamedCommand,
+  { hasOwnGroup, hasLateOutput }: Readonly<{ hasOwnGroup: boolean; hasLateOutput: boolean }>,
+): Promise<Result> {
+  // This is 'exit' and not 'close', because another process may keep the pipes open for any time: a server that pg_ctl
+  // has started, or a shared connection of ssh.
+  const exited = new Promise<number | null>((resolve, reject) => child.on('exit', resolve).on('error', reject));
+  const closed = new Promise((resolve) => child.on('close', resolve));
+  if (child.pid === undefined) await exited; // the error follows, and the pipes may be missing
+
+  let failure: Result['failure'];
+  const stop = (reason: Result['failure']): void => {
+    failure ??= reason;
+    // flock(1) loses its lock when it is killed, so its child must not continue.
+    if (hasOwnGroup) killGroup(child);
+    else child.kill('SIGKILL');
+  };
+  const timer = command.timeoutMs === undefined ? undefined : setTimeout(stop, command.timeoutMs, 'timed out');
+  if (command.signal !== undefined) callAtAbort(child, command.signal, () => endWithDescendants(child));
+
+  const output = { stdout: '', stderr: '' };
+  const maxChars = command.maxOutputChars ?? limits.programOutput.max;
+  const collect = (name: keyof typeof output): void => {
+    child[name].setEncoding('utf8').on('data', (text: string) => {
+      const room = maxChars - output[name].length;
+      output[name] += text.slice(0, room);
+      if (text.length > room) stop(describeOutputExcess(maxChars));
+      if (name === 'stderr') command.onErrorOutput?.(text);
     });
-  }).catch(describeFailedStart);
+  };
+  if (command.onOutput === undefined) collect('stdout');
+  else child.stdout.on('data', command.onOutput);
+  collect('stderr');
+  writeInput(child, command, ({ message }) => {
+    output.stderr += `${message}\n`;
+    stop('killed');
+  });
+
+  const code = await exited.finally(() => clearTimeout(timer));
+  if (hasLateOutput && failure === undefined) await waitAtMost(maxOutputDelayMs, closed);
+  await waitForOutput();
+  child.stdout.destroy();
+  child.stderr.destroy();
+  const texts = { stdout: output.stdout, stderr: cleanOutputEnd(output.stderr) };
+  // A program that has ended by itself just before its time limit has succeeded.
+  if (code !== null && (failure === undefined || failure === 'timed out')) return { ...texts, code };
+  return { ...texts, code: undefined, failure: failure ?? 'killed' };
+}
+
+/** After `onUnreadable` the input stays open, so that the program cannot take a part of the file for all of it. */
+function writeInput(child: Child, { input = '', inputFile }: Command, onUnreadable: (error: Error) => void): void {
+  const { stdin } = child;
+  if (stdin === null) return;
+  // A program may end without reading its input. The resulting write error is ignored, because the exit code shows
+  // whether the program failed.
+  stdin.on('error', () => undefined);
+  if (inputFile === undefined) return void stdin.end(encodeLosslessly(input));
+  stdin.write(encodeLosslessly(input));
+  if (typeof inputFile === 'number') {
+    createReadStream('', { fd: inputFile, autoClose: false, start: 0 }).on('error', onUnreadable).pipe(stdin);
+    return;
+  }
+  const file = createReadStream(inputFile).on('error', onUnreadable);
+  file.pipe(stdin);
+  child.on('exit', () => file.destroy());
+}
+
+function callAtAbort(child: ChildProcess, signal: AbortSignal, listener: () => void): void {
+  if (signal.aborted) listener();
+  signal.addEventListener('abort', listener);
+  child.on('exit', () => signal.removeEventListener('abort', listener));
+}
+
+function killGroup(child: ChildProcess): void {
+  if (child.pid === undefined) return;
+  try {
+    process.kill(-child.pid, 'SIGKILL');
+  } catch {
+    // The group has ended, or is another user's. `kill` tells the two apart, and reports the latter.
+    child.kill('SIGKILL');
+  }
+}
+
+function endWithDescendants(child: ChildProcess): void {
+  const own = child.pid === undefined ? undefined : findProcess(child.pid);
+  for (const one of own === undefined ? [] : listDescendants(own)) sendSignal(one, 'SIGTERM');
+  child.kill();
 }
 
 /** A host without free memory, processes or file descriptors cannot start a program that is installed. */
@@ -152,11 +210,8 @@ function describeFailedStart(error: unknown): Result {
   return { code: undefined, failure: isMissing ? 'not found' : `not started: ${cause}`, stdout: '', stderr: '' };
 }
 
-const isOutputTooLong = ({ stdout, stderr }: { stdout: string; stderr: string }, most: number): boolean =>
-  Math.max(stdout.length, stderr.length) >= most;
-
-/** How long output may take through `throughPipesArgv`. Only a server that keeps the pipes open uses up this time. */
-const maxPipeDelayMs = 2000;
+/** How long output may arrive after the end of its program. Only a server that keeps the pipes open uses this up. */
+const maxOutputDelayMs = 2000;
 
 /**
  * Waits until the output of an ended program has been read. If several programs exit together, Node reports all exits
@@ -164,11 +219,6 @@ const maxPipeDelayMs = 2000;
  * so this function waits for two setImmediate callbacks.
  * https://nodejs.org/en/learn/asynchronous-work/event-loop-timers-and-nexttick
  */
-function waitForOutput(child: ChildProcess, isPiped: boolean): Promise<void> {
-  return new Promise((resolve) => {
-    const finish = (): void => void setImmediate(() => setImmediate(resolve));
-    if (!isPiped) return finish();
-    child.on('close', finish);
-    setTimeout(finish, maxPipeDelayMs).unref();
-  });
+function waitForOutput(): Promise<void> {
+  return new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
 }

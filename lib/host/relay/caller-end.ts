@@ -1,9 +1,8 @@
 // The end of a relay on the administrator's host: a connection to one node, which changes nothing until it gets a
 // command.
 import { describeCaller } from '../login/caller.ts';
-import { cleanOutputEnd } from '../foreign-text.ts';
 import type { Invocation } from '../processes/exec.ts';
-import { startConversation, type Conversation } from './conversation.ts';
+import { startConversation, type Conversation } from '../processes/long-running.ts';
 import { describeSshErrors, sshFailureCode } from '../ssh/ssh.ts';
 import type { Dialogue } from '../terminal.ts';
 import { formatMessage, parseNodeMessage, type CallerMessage, type Greeting, type NodeMessage } from './messages.ts';
@@ -27,7 +26,6 @@ export function openRelay(command: Invocation, { output, askForLine }: Dialogue,
   const reply = Promise.withResolvers<Reply>();
   const ended = new AbortController();
   let isRunning = false;
-  let loginErrors = '';
   const present = (message: NodeMessage): void => {
     if ('out' in message) output.out(message.out);
     else if ('err' in message) output.err(message.err);
@@ -42,14 +40,13 @@ export function openRelay(command: Invocation, { output, askForLine }: Dialogue,
     },
     onErrorOutput: (text) => {
       if (isRunning) output.err(text);
-      else loginErrors = cleanOutputEnd(loginErrors + text);
     },
   });
   setTimeout(
     () => reply.resolve({ problem: `no answer within ${seconds} s; the node may be slow` }),
     seconds * 1000,
   ).unref();
-  void node.ended.then((code) => reply.resolve({ problem: describeEarlyEnd(code, loginErrors) }));
+  void node.ended.then((code) => reply.resolve({ problem: describeEarlyEnd(code, node.readErrors()) }));
   return {
     reply: reply.promise,
     run: (args) => {
@@ -78,8 +75,9 @@ async function forwardSignalsUntilEnd(node: Conversation): Promise<number | unde
     if (isInterrupted) setTimeout(node.abandon, lastWaitMs).unref();
     isInterrupted = true;
   };
-  process.on('SIGINT', interrupt).on('SIGTERM', interrupt).on('SIGHUP', node.endInput);
+  const hangUp = (): void => void node.end();
+  process.on('SIGINT', interrupt).on('SIGTERM', interrupt).on('SIGHUP', hangUp);
   const code = await node.ended;
-  process.off('SIGINT', interrupt).off('SIGTERM', interrupt).off('SIGHUP', node.endInput);
+  process.off('SIGINT', interrupt).off('SIGTERM', interrupt).off('SIGHUP', hangUp);
   return code === sshFailureCode ? undefined : code;
 }

@@ -1,10 +1,9 @@
 // Chooses the login for a host. A name in ssh_config may belong to another region's host, so that host must show the
 // file's address.
 import { monotonicMs } from '../clock.ts';
-import { cleanOutputEnd } from '../foreign-text.ts';
 import { isSameAddress } from '../network/address.ts';
 import { describeSshErrors, remoteArgv, sshCommand, sshFailureCode, type SshTarget } from './ssh.ts';
-import { startConversation } from '../relay/conversation.ts';
+import { startConversation } from '../processes/long-running.ts';
 import { describeLogin, listLogins, type Login, type NamedTarget } from './logins.ts';
 
 export type LoginChoice = SshTarget | Readonly<{ problem: string }>;
@@ -42,19 +41,18 @@ async function testLogin(
   address: string,
   { locateControl, signal }: Attempts,
 ): Promise<Readonly<{ code: number; says: string }> | undefined> {
-  const seen = { hasAddress: false, errors: '' };
+  const addresses: string[] = [];
   const remote = remoteArgv(login.user, { argv: ['ip', '-o', 'address'] });
   const ssh = startConversation(sshCommand(login, locateControl(login), remote), {
-    onLine: (line) => void (seen.hasAddress ||= isSameAddress(/ inet6? ([^ /]+)/.exec(line)?.[1] ?? '', address)),
-    onErrorOutput: (text) => void (seen.errors = cleanOutputEnd(seen.errors + text)),
+    onLine: (line) => void addresses.push(/ inet6? ([^ /]+)/.exec(line)?.[1] ?? ''),
   });
-  ssh.endInput();
   const limit = setTimeout(ssh.abandon, 3 * getConnectMs(login));
   signal.addEventListener('abort', ssh.abandon);
-  const code = (await ssh.ended) ?? sshFailureCode;
+  const code = (await ssh.end()) ?? sshFailureCode;
   clearTimeout(limit);
   signal.removeEventListener('abort', ssh.abandon);
-  if (seen.hasAddress || (login.isPlain && code !== sshFailureCode)) return undefined;
-  const says = code === 0 ? `that host does not have the address ${address}` : describeSshErrors(seen.errors);
+  const hasAddress = addresses.some((one) => isSameAddress(one, address));
+  if (hasAddress || (login.isPlain && code !== sshFailureCode)) return undefined;
+  const says = code === 0 ? `that host does not have the address ${address}` : describeSshErrors(ssh.readErrors());
   return { code, says };
 }

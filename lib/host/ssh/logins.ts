@@ -2,7 +2,7 @@
 // ssh_config(5)
 import { existsSync } from 'node:fs';
 import { isSameAddress } from '../network/address.ts';
-import { localExec } from '../processes/local.ts';
+import { localExec } from '../processes/spawn.ts';
 import type { SshTarget } from './ssh.ts';
 import { readSshEnvironment } from './environment.ts';
 

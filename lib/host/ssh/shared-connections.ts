@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { addNodeCalls } from '../node-calls/remote-program.ts';
-import type { Argv, Invocation } from '../processes/exec.ts';
-import { localExec, type ExecWithInputFile } from '../processes/local.ts';
+import type { Argv, Invocation, Exec } from '../processes/exec.ts';
+import { localExec } from '../processes/spawn.ts';
 import { startLockHolder, type LockHolderStartResult } from '../processes/long-running.ts';
 import { describeSshErrors, remoteArgv, sshCommand, sshFailureCode, type KeepAlive, type SshTarget } from './ssh.ts';
 import { readSshEnvironment } from './environment.ts';
@@ -12,7 +12,7 @@ import { chooseLogin, type LoginChoice } from './login-choice.ts';
 import { describeLogin, type NamedTarget } from './logins.ts';
 
 export type SshConnection = {
-  readonly exec: ExecWithInputFile;
+  readonly exec: Exec;
   readonly hold: (argv: Argv, signal?: AbortSignal) => Promise<LockHolderStartResult>;
 };
 

@@ -1,7 +1,6 @@
 // Builds the command lines that run programs on other hosts with OpenSSH.
 import { readSshEnvironment } from './environment.ts';
-import type { Argv, Invocation } from '../processes/exec.ts';
-import type { CommandWithInputFile } from '../processes/local.ts';
+import type { Argv, Invocation, Command } from '../processes/exec.ts';
 import { formatCommandLine, buildEnvArgv } from '../processes/shell.ts';
 import { formatSshPath, listPathVariables } from './ssh-paths.ts';
 import { selectHostKeyChecking } from './host-keys.ts';
@@ -110,7 +109,7 @@ function buildDestinationOptions({ configFile, port, user, address }: SshTarget)
  * Returns the arguments of a command as the host runs it, with its environment. For users other than root the command
  * uses sudo.
  */
-export function remoteArgv(user: string, command: CommandWithInputFile): readonly string[] {
+export function remoteArgv(user: string, command: Command): readonly string[] {
   return [...(user === 'root' ? [] : ['sudo', '-n']), ...buildEnvArgv(command)];
 }
 

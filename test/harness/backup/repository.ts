@@ -15,7 +15,7 @@ import { findRepository, repositoryFiles } from '../../../region/repository/repo
 import { regionBackupSchema } from '../../../region/file/schema/repository.ts';
 import { collectArchiveFindings } from '../../../bootstrap/restore/preflight.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
-import { localExec } from '../../../lib/host/processes/local.ts';
+import { localExec } from '../../../lib/host/processes/spawn.ts';
 import { contextOf, describeMessage, look, reach } from '../bootstrap/server.ts';
 import type { Instance } from '../postgres/instance.ts';
 import { installPackages } from '../suite/debian-packages.ts';

@@ -7,7 +7,7 @@ import { buildInstanceInitialisedGoal } from '../../../bootstrap/database/instan
 import { startServerArgv } from '../../../bootstrap/database/standby-goals.ts';
 import { listSourceContentFindings } from '../../../bootstrap/source/findings/source.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
-import { localExec } from '../../../lib/host/processes/local.ts';
+import { localExec } from '../../../lib/host/processes/spawn.ts';
 import { isSentence } from './findings.ts';
 import { contextOf, describeMessage, drift, must, reach } from './server.ts';
 import { oldData, type Move } from './source.ts';

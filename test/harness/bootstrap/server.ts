@@ -14,7 +14,7 @@ import { startServerArgv } from '../../../bootstrap/database/standby-goals.ts';
 import { addApplicationKeys } from '../../../region/file/application-keys.ts';
 import { regionFileSchema } from '../../../region/file/schema.ts';
 import type { Argv, Result } from '../../../lib/host/processes/exec.ts';
-import { localExec } from '../../../lib/host/processes/local.ts';
+import { localExec } from '../../../lib/host/processes/spawn.ts';
 import { selectDialect } from '../../../lib/pacemaker/dialect.ts';
 import { aSurvey, passwords } from '../../unit/bootstrap/pretend-hosts.ts';
 import type { Rig } from '../agent/side.ts';

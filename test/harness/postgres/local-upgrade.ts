@@ -1,6 +1,6 @@
 // A server as the only node of a major upgrade. The steps' commands run on this host, without Pacemaker.
 import type { Hosts } from '../../../lib/host/hosts.ts';
-import { localExec } from '../../../lib/host/processes/local.ts';
+import { localExec } from '../../../lib/host/processes/spawn.ts';
 import type { Procedure } from '../../../update/procedure.ts';
 import type { ConnectedRegion } from '../../../update/region.ts';
 import { aSpec } from '../../unit/bootstrap/pretend-hosts.ts';

@@ -9,7 +9,7 @@ import { buildInstanceInitialisedGoal } from '../../../bootstrap/database/instan
 import { startServerArgv } from '../../../bootstrap/database/standby-goals.ts';
 import { collectArchiveFindings } from '../../../bootstrap/restore/preflight.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
-import { localExec } from '../../../lib/host/processes/local.ts';
+import { localExec } from '../../../lib/host/processes/spawn.ts';
 import { addServer, type World } from '../backup/servers.ts';
 import { contextOf, describeMessage, look, must, reach } from '../bootstrap/server.ts';
 import { start, stop, type Instance } from '../postgres/instance.ts';

@@ -4,7 +4,7 @@ import { appendFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFile
 import { dirname, join } from 'node:path';
 import type { RegionContext } from '../../../bootstrap/context.ts';
 import { buildSettingsGatheredGoals, proveGathering } from '../../../bootstrap/adoption/outer-settings/goal.ts';
-import { localExec } from '../../../lib/host/processes/local.ts';
+import { localExec } from '../../../lib/host/processes/spawn.ts';
 import {
   asClient,
   asSuperuser,

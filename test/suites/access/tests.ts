@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { buildRegionContext } from '../../../bootstrap/context.ts';
 import { formatRolesAndDatabasesSql } from '../../../bootstrap/database/roles.ts';
 import { buildSettingTest, checkSettings } from '../../../bootstrap/server/setting-test.ts';
-import { localExec } from '../../../lib/host/processes/local.ts';
+import { localExec } from '../../../lib/host/processes/spawn.ts';
 import { createVerifier } from '../../../lib/postgres/sql/password-verifier.ts';
 import { asClient, asSuperuser, contextOf, create, drift, reach, type Server } from '../../harness/bootstrap/server.ts';
 import { setUp } from '../../harness/bootstrap/set-up.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { callWith } from '../../../lib/host/node-calls/call.ts';
 import { addNodeCalls } from '../../../lib/host/node-calls/remote-program.ts';
 import type { Argv, Exec } from '../../../lib/host/processes/exec.ts';
-import { localExec } from '../../../lib/host/processes/local.ts';
+import { localExec } from '../../../lib/host/processes/spawn.ts';
 import { startLockHolder, type LockHolder } from '../../../lib/host/processes/long-running.ts';
 import { fileSystemCall } from '../../../node/facts/file-system.ts';
 import type { Rig } from '../../harness/agent/side.ts';

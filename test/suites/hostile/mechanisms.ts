@@ -173,8 +173,8 @@ const users: readonly Mechanism[] = [
     reversals: [
       {
         file: 'sites/commands/failback-backup.ts',
-        text: 'argv: asUserArgv(site.user, argv), inputHandle',
-        without: 'argv, inputHandle',
+        text: 'argv: asUserArgv(site.user, argv), inputFile',
+        without: 'argv, inputFile',
       },
     ],
     cases: ['the backup of a failback is unpacked without root’s rights, owners and setuid bits'],

@@ -6,7 +6,7 @@ import { buildSettingsEdit } from '../../../bootstrap/server/data-directory.ts';
 import { writeFileArgv } from '../../../lib/host/files/transfer.ts';
 import { buildCallCommand } from '../../../lib/host/node-calls/call.ts';
 import type { Argv, Command } from '../../../lib/host/processes/exec.ts';
-import { localExec } from '../../../lib/host/processes/local.ts';
+import { localExec } from '../../../lib/host/processes/spawn.ts';
 import { nameDirectoryCall, prepareDirectoryCall } from '../../../node/data/new-directory.ts';
 import {
   adaptDataCall,

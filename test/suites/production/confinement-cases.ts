@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { localExec } from '../../../lib/host/processes/local.ts';
+import { localExec } from '../../../lib/host/processes/spawn.ts';
 import { confineArgv, type ConfinedView } from '../../../lib/postgres/second-server/confinement.ts';
 import { asPostgres, makeFolder } from '../../harness/backup/servers.ts';
 import { expectOnlyChanges } from '../../harness/production/guard.ts';

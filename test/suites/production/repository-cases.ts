@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { RegionContext } from '../../../bootstrap/context.ts';
 import { formatArchiveSettings } from '../../../bootstrap/backup/archive/files.ts';
 import { repositoryFiles } from '../../../region/repository/repository.ts';
-import { localExec } from '../../../lib/host/processes/local.ts';
+import { localExec } from '../../../lib/host/processes/spawn.ts';
 import { runSwapSteps } from '../../../update/replacement.ts';
 import { expectRepositoryUpgradable, listRepositorySteps } from '../../../update/repository.ts';
 import { upgradeData } from '../../../update/upgrade-data.ts';

@@ -2,7 +2,7 @@
 // installation.
 import { copyFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { localExec } from '../../../lib/host/processes/local.ts';
+import { localExec } from '../../../lib/host/processes/spawn.ts';
 import { recoverInSingleUserMode } from '../../../node/data/single-user-recovery.ts';
 import { runSwapSteps } from '../../../update/replacement.ts';
 import { upgradeData } from '../../../update/upgrade-data.ts';

@@ -10,7 +10,7 @@ import { listSettingTooLowFindings } from '../../../bootstrap/preflight/findings
 import { collectSourceFindings } from '../../../bootstrap/preflight/probes.ts';
 import { compareAdoptedSettings } from '../../../bootstrap/server/setting-changes/preflight.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
-import { localExec } from '../../../lib/host/processes/local.ts';
+import { localExec } from '../../../lib/host/processes/spawn.ts';
 import { asPostgres, take } from '../../harness/backup/servers.ts';
 import { expectEqual, type Source } from '../../harness/bootstrap/goals.ts';
 import { contextOf, describeMessage, look, must as mustRun } from '../../harness/bootstrap/server.ts';

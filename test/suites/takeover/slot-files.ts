@@ -1,7 +1,7 @@
 // A standby continues the slots of a stopped primary, from copies of their files.
 import assert from 'node:assert/strict';
 import { findUser } from '../../../lib/host/identity.ts';
-import { localExec } from '../../../lib/host/processes/local.ts';
+import { localExec } from '../../../lib/host/processes/spawn.ts';
 import { openSession, type Session } from '../../../lib/postgres/client/session.ts';
 import { readConfiguredValues } from '../../../lib/postgres/data/crash-recovery.ts';
 import { adoptSlots } from '../../../lib/postgres/slots/adoption.ts';

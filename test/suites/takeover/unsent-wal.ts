@@ -5,7 +5,7 @@ import { renameSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { findUser } from '../../../lib/host/identity.ts';
-import { localExec } from '../../../lib/host/processes/local.ts';
+import { localExec } from '../../../lib/host/processes/spawn.ts';
 import { openSession } from '../../../lib/postgres/client/session.ts';
 import { parseLsn } from '../../../lib/postgres/wal/lsn.ts';
 import { appendWal } from '../../../lib/postgres/wal/unsent/receiver.ts';

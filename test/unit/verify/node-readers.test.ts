@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { timeOfDayMs } from '../../../lib/host/clock.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
 import type { Exec } from '../../../lib/host/processes/exec.ts';
-import { localExec } from '../../../lib/host/processes/local.ts';
+import { localExec } from '../../../lib/host/processes/spawn.ts';
 import { serveUnitName } from '../../../serve/systemd-unit.ts';
 import { queryClock } from '../../../verify/static/clock.ts';
 import { readNodeFacts } from '../../../verify/static/facts-collection.ts';

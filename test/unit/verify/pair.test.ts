@@ -19,7 +19,7 @@ import {
 import { formatHtmlReport } from '../../../verify/report/html.ts';
 import { judgeVerification } from '../../../verify/report/text.ts';
 import { callWith } from '../../../lib/host/node-calls/call.ts';
-import { localExec } from '../../../lib/host/processes/local.ts';
+import { localExec } from '../../../lib/host/processes/spawn.ts';
 import { buildSiteRequest, siteFactsCall } from '../../../verify/sites/site-facts.ts';
 
 const spec = pairSchema.parse({

@@ -1,7 +1,6 @@
 // The real launcher and the real pipes. Node.js is the executable, because the watcher in this process must have the
 // same one.
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
-import { execa } from 'execa';
 import { closeSync, constants, existsSync, mkdtempSync, openSync, readSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { exit, exitAfter, lookAgainAfter } from '../../../agent/decision.ts';
@@ -51,7 +50,7 @@ describe('a monitor with a watcher', () => {
       OCF_RESKEY_CRM_meta_timeout: '60000',
       ...changes,
     };
-    return (await execa(join(folder, 'launcher'), [action], { cwd: folder, env, reject: false })).exitCode;
+    return (await createSpawnExec()({ argv: [join(folder, 'launcher'), action], cwd: folder, env })).code;
   }
 
   /** On a slow machine a reply may be late, and then the agent runs. */
@@ -130,7 +129,7 @@ describe('a monitor with a watcher', () => {
   });
 
   it('leaves only one request in the pipe of a watcher that hangs', async () => {
-    await execa('mkfifo', [channel.requests, channel.replies]);
+    await createSpawnExec()({ argv: ['mkfifo', channel.requests, channel.replies] });
     replaceWithSymlink(channel.program, process.execPath);
     const pipe = openSync(channel.requests, constants.O_RDWR | constants.O_NONBLOCK);
     const codes = [await callLauncher(), await callLauncher(), await callLauncher()];

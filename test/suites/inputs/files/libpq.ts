@@ -6,7 +6,7 @@ import * as fc from 'fast-check';
 import { replaceFile } from '../../../../lib/host/files/disk.ts';
 import { findUser } from '../../../../lib/host/identity.ts';
 import type { Result } from '../../../../lib/host/processes/exec.ts';
-import { localExec } from '../../../../lib/host/processes/local.ts';
+import { localExec } from '../../../../lib/host/processes/spawn.ts';
 import { formatConninfo, parseConninfoOrEmpty } from '../../../../lib/postgres/client/conninfo.ts';
 import { withServiceClient } from '../../../../lib/postgres/client/libpq/service-file.ts';
 import { findPassword, formatPassfileLine } from '../../../../lib/postgres/client/passfile.ts';

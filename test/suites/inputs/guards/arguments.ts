@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { moveSecretsToInput } from '../../../../bootstrap/engine/secret-parameters.ts';
 import { buildSettingTest, settingTestCall } from '../../../../bootstrap/server/setting-test.ts';
 import type { Argv, Exec } from '../../../../lib/host/processes/exec.ts';
-import { localExec } from '../../../../lib/host/processes/local.ts';
+import { localExec } from '../../../../lib/host/processes/spawn.ts';
 import { formatCommandLine } from '../../../../lib/host/processes/shell.ts';
 import { parseCibConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
 import type { CibFacts } from '../../../../status/facts/cib-facts.ts';

@@ -2,8 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { rootScriptArgv } from '../../../../lib/host/files/owner-script.ts';
 import { asUserArgv, becomeUser, execAs, findUser } from '../../../../lib/host/identity.ts';
-import { localExec } from '../../../../lib/host/processes/local.ts';
-import { createSpawnExec, runTiedToProcess } from '../../../../lib/host/processes/spawn.ts';
+import { createSpawnExec, runTiedToProcess, localExec } from '../../../../lib/host/processes/spawn.ts';
 import { expect } from '../../../harness/waiting.ts';
 
 const [way, text = ''] = process.argv.slice(2);

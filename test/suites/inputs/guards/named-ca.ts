@@ -5,7 +5,7 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
-import { localExec } from '../../../../lib/host/processes/local.ts';
+import { localExec } from '../../../../lib/host/processes/spawn.ts';
 import { formatErrorMessage } from '../../../../lib/host/system-error.ts';
 import { sendEvent } from '../../../../history/recorder/outbox.ts';
 import { expectEqual } from '../../../harness/bootstrap/goals.ts';

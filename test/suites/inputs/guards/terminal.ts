@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { readText } from '../../../../lib/host/files/disk.ts';
 import type { Argv } from '../../../../lib/host/processes/exec.ts';
-import { localExec } from '../../../../lib/host/processes/local.ts';
+import { localExec } from '../../../../lib/host/processes/spawn.ts';
 import { findProcess } from '../../../../lib/host/processes/processes.ts';
 import { formatCommandLine } from '../../../../lib/host/processes/shell.ts';
 import { expectEqual } from '../../../harness/bootstrap/goals.ts';

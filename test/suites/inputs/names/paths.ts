@@ -7,7 +7,7 @@ import { isFileUpToDate } from '../../../../bootstrap/hosts/goals.ts';
 import { getHostFacts } from '../../../../bootstrap/look/facts.ts';
 import { callWith } from '../../../../lib/host/node-calls/call.ts';
 import type { Exec } from '../../../../lib/host/processes/exec.ts';
-import { localExec } from '../../../../lib/host/processes/local.ts';
+import { localExec } from '../../../../lib/host/processes/spawn.ts';
 import { expandRestoreCommand } from '../../../../lib/postgres/wal/restore-command.ts';
 import { archiveScripts } from '../../../../lib/postgres/wal/unarchived.ts';
 import { fileSystemCall } from '../../../../node/facts/file-system.ts';

@@ -25,10 +25,10 @@ import {
 } from '../../../harness/bootstrap/server.ts';
 import { Skip, type Case } from '../../../harness/suite/case.ts';
 import { buildConfigurationTest, parseConfigurationVerdict } from '../../../../bootstrap/server/configuration-test.ts';
-import { localExec, type CommandWithInputFile } from '../../../../lib/host/processes/local.ts';
+import { localExec } from '../../../../lib/host/processes/spawn.ts';
 import { addConfigurationFindings } from '../../../../bootstrap/preflight/findings/settings/configuration.ts';
 import { getHostFacts } from '../../../../bootstrap/look/facts.ts';
-import type { Argv } from '../../../../lib/host/processes/exec.ts';
+import type { Argv, Command } from '../../../../lib/host/processes/exec.ts';
 
 const anyone = { database: 'all', role: 'all', address: '10.9.0.0/16' };
 
@@ -57,7 +57,7 @@ async function keepGoodFiles(server: Server): Promise<void> {
 
 /** Returns the findings about the first node. */
 async function preflight(context: RegionContext): Promise<string> {
-  const hosts = { run: (_: string, command: CommandWithInputFile) => localExec(command) };
+  const hosts = { run: (_: string, command: Command) => localExec(command) };
   const facts = { hosts: { db1: getHostFacts(await look(context), 'db1') } };
   return (await addConfigurationFindings({ context, hosts }, facts, [])).map(describeMessage).join('\n');
 }

@@ -8,7 +8,7 @@ import { connect, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { canConnect } from '../../../../lib/host/network/port-probe.ts';
-import { localExec } from '../../../../lib/host/processes/local.ts';
+import { localExec } from '../../../../lib/host/processes/spawn.ts';
 import { limits } from '../../../../lib/limits.ts';
 import { createEndpointRegion } from '../../../../status/present/remote/fleet.ts';
 import { formatTar } from '../../../../report/tar.ts';

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, realpathSync, renameSync, rmSync, writeFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { callWith } from '../../../../lib/host/node-calls/call.ts';
-import { localExec } from '../../../../lib/host/processes/local.ts';
+import { localExec } from '../../../../lib/host/processes/spawn.ts';
 import { discardFirstCloneCall, firstCloneCall, walLinkCall } from '../../../../node/data/first-clone.ts';
 import {
   addServer,

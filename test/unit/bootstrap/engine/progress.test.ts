@@ -1,6 +1,6 @@
 import { afterAll, describe, expect, it, jest } from '@jest/globals';
 import { createActivity } from '../../../../bootstrap/engine/output/activity.ts';
-import { localExec } from '../../../../lib/host/processes/local.ts';
+import { localExec } from '../../../../lib/host/processes/spawn.ts';
 import { splitIntoLines } from '../../../../bootstrap/engine/progress.ts';
 
 jest.useFakeTimers();

@@ -8,7 +8,7 @@ import { listFenceDevices } from '../../../../region/inventory/fence-devices.ts'
 import { portTestCall } from '../../../../bootstrap/network/port-exchange.ts';
 import { buildFirstRingTest } from '../../../../bootstrap/network/port-test.ts';
 import { buildCallCommand, parseCallAnswer } from '../../../../lib/host/node-calls/call.ts';
-import { localExec } from '../../../../lib/host/processes/local.ts';
+import { localExec } from '../../../../lib/host/processes/spawn.ts';
 import { asRoot } from '../../skipping.ts';
 import { buildDesiredConfiguration } from '../../../../bootstrap/cluster/cib/desired-configuration.ts';
 import { findPrimary } from '../../../../bootstrap/cluster/health/goals.ts';

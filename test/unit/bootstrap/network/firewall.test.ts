@@ -4,7 +4,7 @@ import { listPortOpenings } from '../../../../bootstrap/network/port-openings.ts
 import { listGoals } from '../../../../bootstrap/plan.ts';
 import { listRegionFindings } from '../../../../bootstrap/preflight/preflight.ts';
 import { reachGoals } from '../../../../bootstrap/engine/goal-loop.ts';
-import { localExec } from '../../../../lib/host/processes/local.ts';
+import { localExec } from '../../../../lib/host/processes/spawn.ts';
 import { aContext, aFile, aSpec, aSurvey, PretendHosts } from '../pretend-hosts.ts';
 import { listFirewallFindings } from '../../../../bootstrap/preflight/findings/hosts.ts';
 

@@ -4,7 +4,7 @@ import { portTestCall } from '../../../../bootstrap/network/port-exchange.ts';
 import { buildFirstRingTest, buildSecondRingTest } from '../../../../bootstrap/network/port-test.ts';
 import { testPorts } from '../../../../bootstrap/preflight/measure/preflight-scripts.ts';
 import { buildTestedFirewallGoal } from '../../../../bootstrap/network/goals.ts';
-import { localExec } from '../../../../lib/host/processes/local.ts';
+import { localExec } from '../../../../lib/host/processes/spawn.ts';
 import { aContext, aFile, aSpec } from '../pretend-hosts.ts';
 
 /** Returns an unused port of this host. */

@@ -1,7 +1,7 @@
 import { expect } from '@jest/globals';
 import { buildProbeRequest, probeCall } from '../../../../bootstrap/preflight/measure/probe.ts';
 import { buildCallCommand, parseCallAnswer } from '../../../../lib/host/node-calls/call.ts';
-import { localExec } from '../../../../lib/host/processes/local.ts';
+import { localExec } from '../../../../lib/host/processes/spawn.ts';
 import { asRoot } from '../../skipping.ts';
 import { aContext, aFile, aSpec } from '../pretend-hosts.ts';
 

@@ -6,7 +6,7 @@ import { formatMessage, isNote } from '../../../../region/messages.ts';
 import { buildArchiveMountedGoals } from '../../../../bootstrap/storage/goals.ts';
 import { listSizingFindings } from '../../../../bootstrap/preflight/findings/sizing.ts';
 import { findConsistencyProblems } from '../../../../region/file/consistency.ts';
-import { localExec } from '../../../../lib/host/processes/local.ts';
+import { localExec } from '../../../../lib/host/processes/spawn.ts';
 import { asRoot } from '../../skipping.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
 

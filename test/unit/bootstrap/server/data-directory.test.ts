@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { buildSettingsEdit } from '../../../../bootstrap/server/data-directory.ts';
 import { unpackTarCall } from '../../../../bootstrap/source/physical/tar-unpacking.ts';
 import { OperationalError, type Argv } from '../../../../lib/host/processes/exec.ts';
-import { localExec } from '../../../../lib/host/processes/local.ts';
+import { localExec } from '../../../../lib/host/processes/spawn.ts';
 import { hashText } from '../../../../lib/host/files/transfer.ts';
 import { asServiceUser } from '../../../../lib/host/files/as-owner.ts';
 import { describeSystemError } from '../../../../lib/host/system-error.ts';

@@ -9,7 +9,7 @@ import { buildWalVolumeGoals } from '../../../../bootstrap/storage/wal-volume/go
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
 import { attachFirstWalCall, discardFirstWalCall } from '../../../../bootstrap/storage/wal-volume/calls.ts';
 import { readOwnerWalFacts, readWalPlaceFacts } from '../../../../bootstrap/storage/wal-volume/volume-facts.ts';
-import { localExec } from '../../../../lib/host/processes/local.ts';
+import { localExec } from '../../../../lib/host/processes/spawn.ts';
 
 const contextWith = (wal: object) =>
   aContext(aSpec({ storage: { device: '/dev/sdb' }, postgres: { ...aFile.postgres, wal } }));

@@ -2,8 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from '@jest/globals';
 import { formatLogLine } from '../../../../sites/rules/log-line.ts';
 import { cleanOutputEnd, cleanLine, cleanLines } from '../../../../lib/host/foreign-text.ts';
-import { localExec } from '../../../../lib/host/processes/local.ts';
-import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
+import { createSpawnExec, localExec } from '../../../../lib/host/processes/spawn.ts';
 import { writeAttributeArgv } from '../../../../lib/pacemaker/attributes.ts';
 import { describeSessionFailure } from '../../../../lib/postgres/client/failure.ts';
 

@@ -17,7 +17,7 @@ function listUnguarded(use: RegExp, guard: RegExp): readonly string[] {
 }
 
 it('only programs that keep the caller’s user share its terminal', () => {
-  expect(listUnguarded(/'(node:child_process|execa)'/, /detached: true|startWithoutTerminal/)).toEqual([
+  expect(listUnguarded(/'node:child_process'/, /detached: true|startWithoutTerminal/)).toEqual([
     'lib/host/processes/binary-output.ts', // only in a node call, whose process has no terminal
     'lib/host/processes/own-executable.ts', // cfha itself
     'lib/host/secrets/secret-input.ts', // stty

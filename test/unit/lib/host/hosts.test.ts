@@ -12,7 +12,7 @@ import {
   readSmallFile,
   hashText,
 } from '../../../../lib/host/files/transfer.ts';
-import { localExec } from '../../../../lib/host/processes/local.ts';
+import { localExec } from '../../../../lib/host/processes/spawn.ts';
 import { openLogFile, maskSecrets } from '../../../../lib/host/log.ts';
 import { formatCommandLine, quoted } from '../../../../lib/host/processes/shell.ts';
 import { remoteArgv, sshArgv, type SshTarget } from '../../../../lib/host/ssh/ssh.ts';

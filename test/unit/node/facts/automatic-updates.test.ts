@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname } from 'node:path';
 import type { Exec } from '../../../../lib/host/processes/exec.ts';
-import { localExec } from '../../../../lib/host/processes/local.ts';
+import { localExec } from '../../../../lib/host/processes/spawn.ts';
 import { readAutomaticUpdates } from '../../../../node/facts/automatic-updates.ts';
 
 let root = '';

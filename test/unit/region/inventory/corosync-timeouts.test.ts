@@ -3,7 +3,7 @@ import { reachGoals } from '../../../../bootstrap/engine/goal-loop.ts';
 import { deriveFailoverKeys, listCorosyncTimeouts } from '../../../../region/inventory/corosync-timeouts.ts';
 import { schedulingDelayCall } from '../../../../bootstrap/hosts/scheduling-delay.ts';
 import { callWith } from '../../../../lib/host/node-calls/call.ts';
-import { localExec } from '../../../../lib/host/processes/local.ts';
+import { localExec } from '../../../../lib/host/processes/spawn.ts';
 import { listGoals } from '../../../../bootstrap/plan.ts';
 import {
   needsSchedulingTest,

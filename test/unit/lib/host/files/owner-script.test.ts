@@ -14,7 +14,7 @@ import {
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { writeFileArgv } from '../../../../../lib/host/files/transfer.ts';
-import { localExec } from '../../../../../lib/host/processes/local.ts';
+import { localExec } from '../../../../../lib/host/processes/spawn.ts';
 import { ownerScriptArgv, ownerShellFunctions, rootScriptArgv } from '../../../../../lib/host/files/owner-script.ts';
 import { isRootControlledPath } from '../../../../../lib/host/files/as-owner.ts';
 import { isRoot } from '../../../service-user.ts';
