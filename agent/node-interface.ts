@@ -4,7 +4,7 @@ import type { Decision } from './decision.ts';
 import { executeStep } from './act/act.ts';
 import { takeSnapshot, type ActionCache } from './look/look.ts';
 import type { ActionContext } from './context.ts';
-import { formatReason } from './reasons.ts';
+import { formatLoggedReason } from './reasons.ts';
 import type { NodeInterface } from './loop.ts';
 import { classifyServer, type Snapshot } from './snapshot.ts';
 import { describeStep, type Step } from './steps.ts';
@@ -26,8 +26,8 @@ export function createNodeInterface(context: ActionContext, log: WriteLogLine): 
       const outcome = await executeStep(step, context, cache);
       if (step.do !== 'wait') cache.lastStepMs = monotonicMs();
       for (const { info, remark } of [...(outcome.preparations ?? []), outcome]) {
-        if (info !== undefined) log('info', formatReason(info));
-        if (remark !== undefined) log('warning', formatReason(remark));
+        if (info !== undefined) log('info', formatLoggedReason(info));
+        if (remark !== undefined) log('warning', formatLoggedReason(remark));
       }
       return outcome.failed;
     },
@@ -36,7 +36,8 @@ export function createNodeInterface(context: ActionContext, log: WriteLogLine): 
       if (decision.steps.some(isChangingStep))
         log('info', `found ${classifyServer(snapshot)}, asked ${context.action}: ${summarizeDecision(decision)}`);
       // The action's final decision supplies the exit reason. The reasons of earlier decisions are logged here.
-      if (decision.then === 'look again' && decision.because !== undefined) log('info', formatReason(decision.because));
+      if (decision.then === 'look again' && decision.because !== undefined)
+        log('info', formatLoggedReason(decision.because));
     },
   };
 }

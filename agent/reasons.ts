@@ -2,6 +2,7 @@
 // lists the messages, and remedies.ts has the remedy for each.
 import { quoted } from '../lib/host/processes/shell.ts';
 import { describeUnknownVersion, supportedVersions, unknownVersionEffect } from '../lib/postgres/versions.ts';
+import { appendValues, type LoggedValues } from '../meta/logged-values.ts';
 
 export const reasons = {
   // Messages about parameters and about this node
@@ -208,14 +209,19 @@ export const reasons = {
 
 type ReasonDetails = { [C in keyof typeof reasons]: Parameters<(typeof reasons)[C]> extends [infer D] ? D : object };
 
-/** A message code with its details. */
+/** A message code with its details. `values`: what the history needs from the message. */
 export type Reason = {
-  [C in keyof ReasonDetails]: { readonly code: C } & Readonly<ReasonDetails[C]>;
+  [C in keyof ReasonDetails]: { readonly code: C; readonly values?: LoggedValues } & Readonly<ReasonDetails[C]>;
 }[keyof ReasonDetails];
 
 /** Returns the message code in brackets and the complete text, for the log. */
 export function formatReason(reason: Reason): string {
   return `[${reason.code}] ${formatReasonText(reason)}`;
+}
+
+/** Like `formatReason`, with the values for the history. */
+export function formatLoggedReason(reason: Reason): string {
+  return appendValues(formatReason(reason), reason.values);
 }
 
 /** The longest exit reason that Pacemaker stores, in bytes (lib/services, EXIT_REASON_MAX_LEN with its NUL byte). */

@@ -2,7 +2,7 @@
 import { cleanLine } from '../lib/host/foreign-text.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { describeSystemError, formatStack } from '../lib/host/system-error.ts';
-import { formatExitReason, formatReason } from './reasons.ts';
+import { formatExitReason, formatLoggedReason } from './reasons.ts';
 import type { ActionResult } from './loop.ts';
 
 /** Returns the result of an action that has thrown an error. A fault of the host is no defect of the agent. */
@@ -21,8 +21,9 @@ export function convertErrorToResult(error: unknown): ActionResult {
 export function formatActionResult({ exit, because }: Required<ActionResult>): string {
   const isHealthy = exit === 'success' || exit === 'promoted' || exit === 'notRunning';
   if (isHealthy && !['MONITOR_BLIND', 'SERVER_ENDED'].includes(because.code))
-    return formatStderrLine('INFO: ', formatReason(because));
-  const [whole, short] = [formatReason(because), formatExitReason(because)];
+    return formatStderrLine('INFO: ', formatLoggedReason(because));
+  const whole = formatLoggedReason(because);
+  const short = formatExitReason(because);
   return `${whole === short ? '' : formatStderrLine('ERROR: ', whole)}${formatStderrLine('ocf-exit-reason:', short)}`;
 }
 

@@ -2,8 +2,10 @@
 import type { ChangeEntry } from '../lib/changes/entry.ts';
 import type { HistoryEntry } from './entry.ts';
 
-/** The clocks of the nodes may differ a little. And a step of a command that has died may still end. */
-const [marginMs, lastStepMs] = [2000, 60_000];
+/** The clocks of the nodes may differ a little. */
+const marginMs = 2000;
+/** A step of a command that has died may still end. */
+const lastStepMs = 60_000;
 
 function findChangeAt(changes: readonly ChangeEntry[], atMs: number): ChangeEntry | undefined {
   const find = (slackMs: number) =>

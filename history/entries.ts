@@ -1,10 +1,9 @@
 // Builds the history of a region from its logged events: failovers, switchovers, fencings, rejoins, and the agent's
 // refusals to start or promote. Pure.
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
-import { returnCaller } from '../lib/pacemaker/placement/preference.ts';
 import { asyncmonFailureExplanation } from '../meta/watcher.ts';
 import { findLoss, findProtection } from './loss.ts';
-import { isPromotionPlan, parsePlannedPrimary, type LoggedEvent } from './signs.ts';
+import type { LoggedEvent } from './signs.ts';
 import { type PhaseName, type Phase, type HistoryEntry, automaticInitiator } from './entry.ts';
 import { findMessageEntries } from './message-entries.ts';
 import { findStandbyFailures } from './standby-failures.ts';
@@ -21,7 +20,8 @@ export function findHistoryEntries(events: readonly LoggedEvent[]): readonly His
     event.kind === 'promoted' ? [{ node: event.node, atMs: event.atMs }] : [],
   );
   const changes = promotions.map((promotion, n) => {
-    const [before, after] = [promotions[n - 1], promotions[n + 1]];
+    const before = promotions[n - 1];
+    const after = promotions[n + 1];
     const during = events.filter(({ atMs }) => atMs > (before?.atMs ?? -Infinity) && atMs <= promotion.atMs);
     const later = events.filter(({ atMs }) => atMs > promotion.atMs && atMs <= (after?.atMs ?? Infinity));
     return buildPromotionEntry(promotion, { ...findFormerPrimary(before?.node, during), later }, events);
@@ -146,7 +146,8 @@ function findOutageStartPhases(
   events: EventsAroundPromotion,
   { beganMs, isPlanned }: Trigger,
 ): readonly PhaseWithOptionalTime[] {
-  const [writtenMs, stoppingMs] = [findLastEventMs(events.during, 'last write'), findStoppingMs(events, beganMs)];
+  const writtenMs = findLastEventMs(events.during, 'last write');
+  const stoppingMs = findStoppingMs(events, beganMs);
   // If no cfha command has logged a request, `beganMs` is the time of the first logged event, which can be the finished
   // demotion. PostgreSQL stops before that event, so the outage can start before `beganMs`.
   if (isPlanned && beganMs - stoppingMs < maxConfirmationAgeMs)
@@ -225,22 +226,13 @@ function attributeRoleLoss(event: LoggedEvent, from: string): Omit<Trigger, 'beg
 function findConfirmedPlan(during: readonly LoggedEvent[], endMs: number): Trigger | undefined {
   const lastMs = during.at(-1)?.atMs ?? 0;
   const request = during.findLast(
-    (event) => event.kind === 'requested' && isPromotionPlan(event.plan) && lastMs - event.atMs < maxConfirmationAgeMs,
+    (event) => event.kind === 'requested' && event.promotes !== false && lastMs - event.atMs < maxConfirmationAgeMs,
   );
   if (request?.kind !== 'requested' || request.atMs > endMs) return undefined;
-  return {
-    beganMs: request.atMs,
-    isPlanned: true,
-    cause: describeRequest(request),
-    by: request.by,
-  };
-}
-
-function describeRequest({ by, plan }: Readonly<Record<'by' | 'plan', string>>): string {
-  const node = parsePlannedPrimary(plan) ?? '';
-  return by.startsWith(`${returnCaller} `)
-    ? `${node} is the preferred primary`
-    : `an administrator requested the promotion of ${node}`;
+  const { atMs, by, promotes, isReturn } = request;
+  const node = typeof promotes === 'string' ? promotes : 'a standby';
+  const cause = isReturn ? `${node} is the preferred primary` : `an administrator requested the promotion of ${node}`;
+  return { beganMs: atMs, isPlanned: true, cause, by };
 }
 
 const roleLossKinds: readonly LoggedEvent['kind'][] = [

@@ -36,6 +36,8 @@ export type HistoryEntry = {
    * `unknown`.
    */
   readonly by: string;
+  /** The node that has carried out a fencing. */
+  readonly executor?: string;
   /** True if the former primary has lost its role without a failure. */
   readonly isPlanned?: boolean;
   readonly phases: readonly Phase[];

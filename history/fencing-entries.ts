@@ -21,7 +21,7 @@ export function findStandaloneFencings(
     const because = (isAutomatic ? findFencingReason(events, event) : undefined) ?? `requested by ${client}`;
     const by = isAutomatic ? automaticInitiator : client;
     const cause = ok ? because : `failed: ${because}`;
-    return [{ kind: 'fencing' as const, atMs, node, cause: `${cause} (by ${executor})`, by, phases: [] }];
+    return [{ kind: 'fencing' as const, atMs, node, cause: `${cause} (by ${executor})`, by, executor, phases: [] }];
   });
 }
 

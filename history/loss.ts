@@ -1,7 +1,6 @@
 // Finds in the logged events how much WAL a promotion has lost. Pure.
-import { reasons } from '../agent/reasons.ts';
-import { sameHistoryPrefix } from '../agent/rules/rejoin/divergence.ts';
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
+import type { LoggedValues } from '../meta/logged-values.ts';
 import type { LoggedEvent, Message } from './signs.ts';
 
 /** The WAL that a failover or a switchover has lost. `bytes`: undefined if it is unknown. */
@@ -31,17 +30,13 @@ type Circumstances = Readonly<Record<'during' | 'later' | 'untilReturn', readonl
   readonly protection: Protection | undefined;
 };
 
-/**
- * What the new primary had at its promotion: all WAL after a clean shutdown, the synchronous commits, or an unknown
- * part.
- */
-type Holding = 'all' | 'synchronous' | 'unknown';
+type Holding = NonNullable<LoggedValues['holds']>;
 
 /** What the former primary has found at its return. `hasCommits`: undefined until that WAL has been saved and read. */
 type Comparison = Loss & {
   readonly hasCommits?: boolean;
   readonly wasAlone?: boolean;
-  readonly cancelled?: string | undefined;
+  readonly cancelled?: number;
 };
 
 /**
@@ -52,8 +47,9 @@ type Comparison = Loss & {
 export function findLoss(node: string, from: string, circumstances: Circumstances): Loss | undefined {
   const { during, later, untilReturn, protection } = circumstances;
   const compared = findComparison(listMessages(untilReturn, from), from);
+  const promoting = listMessages([...during, ...later], node).find(({ code }) => code === 'PROMOTING');
   // A primary that waited for no standby has acknowledged its commits, whatever its successor's records said.
-  const holding = compared?.wasAlone === true ? 'unknown' : findHolding(listMessages([...during, ...later], node));
+  const holding = compared?.wasAlone === true ? 'unknown' : promoting?.values.holds;
   if (protection?.kind === 'commits unprotected' && !isCleanHandover(holding, compared, circumstances))
     return describeUnprotectedLoss(protection.because, compared);
   const isProtected = holding === 'all' || protection !== undefined;
@@ -88,68 +84,38 @@ function describeExpectedLoss(holding: Holding | undefined, from: string, isProt
 
 /** No watcher sees what a session sets for itself, so a commit in the saved WAL may always have been acknowledged. */
 function describeComparedLoss(
-  { bytes, says, hasCommits, cancelled }: Comparison,
+  { bytes, says, hasCommits, cancelled = 0 }: Comparison,
   holding: Holding | undefined,
   isProtected: boolean,
 ): Loss {
   if (bytes === 0 || holding === undefined || holding === 'unknown') return { bytes, says };
-  if (cancelled !== undefined)
+  if (cancelled > 0)
     return {
       bytes,
       says: `${says}; up to ${cancelled} reported as a success to clients that had cancelled their wait`,
     };
+  if (isProtected && hasCommits === false) return { bytes, says: `no acknowledged commit; ${says}` };
+  return { bytes, says: `${says}; not acknowledged to a client, ${proviso}` };
+}
+
+/** Returns what the former primary has found by comparing its WAL with the new primary's, and by saving the rest. */
+function findComparison(messages: readonly Message[], from: string): Comparison | undefined {
+  const bytes = messages.flatMap(({ values }) => values.lostBytes ?? [])[0];
+  let says = `${bytes === undefined ? '' : `${bytes} bytes of `}WAL that only ${from} had`;
+  if (bytes === 0) says = `none: the new primary has all WAL of ${from}`;
+  const preserved = messages.find(({ code }) => code === 'WAL_PRESERVED')?.values;
+  if (preserved?.commits === undefined) return bytes === undefined ? undefined : { bytes, says };
+  const { commits, mayLackCommits = false, file = '' } = preserved;
+  const hasCommits = commits > 0 || mayLackCommits;
+  const count = mayLackCommits ? `${commits} or more commits` : `${commits} ${commits === 1 ? 'commit' : 'commits'}`;
   return {
+    ...preserved,
     bytes,
-    says:
-      isProtected && hasCommits === false
-        ? `no acknowledged commit; ${says}`
-        : `${says}; not acknowledged to a client, ${proviso}`,
+    hasCommits,
+    says: `${says}, ${hasCommits ? `with ${count} (${file})` : 'without a commit'}`,
   };
 }
 
-function findComparison(messages: readonly Message[], from: string): Comparison | undefined {
-  const [compared] = messages.flatMap((message) => parseLossFromRejoinMessage(message, from) ?? []);
-  const [preserved] = messages.filter(({ code }) => code === 'WAL_PRESERVED');
-  const found = preserved && /: (\d+(?: or more)?), listed in (.*)$/.exec(preserved.text);
-  if (!found) return compared;
-  const { bytes, says } = compared ?? { bytes: undefined, says: `WAL that only ${from} had` };
-  const wasAlone = preserved.text.includes('waited for no standby');
-  const cancelled = /up to (\d+) of them cancelled/.exec(preserved.text)?.[1];
-  return { bytes, says: `${says}, ${describeCommits(found)}`, hasCommits: found[1] !== '0', wasAlone, cancelled };
-}
-
-const describeCommits = ([, count = '', file = '']: readonly string[]): string =>
-  count === '0' ? 'without a commit' : `with ${count} ${count === '1' ? 'commit' : 'commits'} (${file})`;
-
 function listMessages(events: readonly LoggedEvent[], node: string): readonly Message[] {
   return events.flatMap((event) => (event.kind === 'message' && isSameNode(event.node, node) ? [event] : []));
-}
-
-/**
- * The agent logs UNLOCKED when it removes a former primary's PGSQL.lock. If that message starts with this text, the new
- * primary has all WAL of that node. The agent also removes PGSQL.lock while there is no primary. In that case the agent
- * has compared no WAL, and its UNLOCKED message starts with another text.
- */
-const losslessUnlockPrefix = reasons.UNLOCKED({ evidence: sameHistoryPrefix });
-
-/**
- * Returns the loss that the former primary found by comparing its WAL with the new primary's; undefined for any other
- * message.
- */
-function parseLossFromRejoinMessage({ code, text }: Message, from: string): Loss | undefined {
-  if (code === 'UNLOCKED' && text.startsWith(losslessUnlockPrefix))
-    return { bytes: 0, says: `none: the new primary has all WAL of ${from}` };
-  if (!['REWINDING', 'DIVERGED', 'CLONING'].includes(code)) return undefined;
-  const [, bytes] = /\b(\d+) bytes of WAL exist only/.exec(text) ?? [];
-  return bytes === undefined
-    ? undefined
-    : { bytes: Number(bytes), says: `${bytes} bytes of WAL that only ${from} had` };
-}
-
-/** Returns undefined without the message of the new primary at its promotion. */
-function findHolding(messages: readonly Message[]): Holding | undefined {
-  const text = messages.find(({ code }) => code === 'PROMOTING')?.text;
-  if (text === undefined) return undefined;
-  if (text.includes('with everything that its primary wrote')) return 'all';
-  return text.includes('with every commit that was acknowledged') ? 'synchronous' : 'unknown';
 }

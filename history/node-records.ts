@@ -31,7 +31,8 @@ export type NodeOutputs = Readonly<
   Record<'time' | 'zoneFile' | 'cib' | 'fencing' | 'log' | 'journal' | 'saved', string>
 >;
 
-const [maxLogLines, maxJournalLines] = [50_000, 20_000];
+const maxLogLines = 50_000;
+const maxJournalLines = 20_000;
 
 /** Needs root, and changes nothing. `sinceSeconds`: the earliest time to read, in seconds since 1970. */
 export async function readNodeRecords(read: ReadOutput, sinceSeconds: number): Promise<NodeRecords> {
@@ -75,21 +76,12 @@ export function parseNodeRecords({ time, zoneFile, cib, fencing, log, journal, s
   return {
     cib,
     lines: removeRepeatedLines([...parseSavedLines(saved), ...parseClusterLog(log, clock), ...parseJournal(journal)]),
-    fencings: parseFenceHistory({ code: 0, stdout: fencing }).flatMap(
-      ({ target, status, endedMs, client, origin, delegate }) =>
-        endedMs === undefined
-          ? []
-          : [
-              {
-                kind: 'fenced',
-                node: target,
-                by: delegate === humanDelegate ? delegate : origin,
-                client,
-                ok: status === 'success',
-                atMs: endedMs,
-              },
-            ],
-    ),
+    fencings: parseFenceHistory({ code: 0, stdout: fencing }).flatMap((event) => {
+      const { target: node, status, endedMs: atMs, client, origin, delegate } = event;
+      if (atMs === undefined) return [];
+      const by = delegate === humanDelegate ? delegate : origin;
+      return [{ kind: 'fenced', node, by, client, ok: status === 'success', atMs }];
+    }),
   };
 }
 

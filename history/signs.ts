@@ -2,7 +2,10 @@
 import { getOwn } from '../lib/own-property.ts';
 import type { ClusterLogLine } from '../lib/pacemaker/cluster-log.ts';
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
+import { returnCaller } from '../lib/pacemaker/placement/preference.ts';
+import type { LoggedValues } from '../meta/logged-values.ts';
 import { attributes, type PromotionScore } from '../meta/attributes.ts';
+import { readLineValues } from './line-values.ts';
 
 /** One event from the logs. The kind `address` means that the virtual IP has started on the node. */
 export type LoggedEvent = { readonly atMs: number } & (
@@ -38,10 +41,19 @@ export type LoggedEvent = { readonly atMs: number } & (
       readonly client: string;
       readonly ok: boolean;
     }
-  /** An administrator has confirmed the plan of a `cfha` command. */
-  | { readonly kind: 'requested'; readonly by: string; readonly plan: string }
+  /**
+   * The plan of a `cfha` command was confirmed. `promotes`: as in `LoggedValues`. `isReturn`: the watcher has started
+   * the return to the preferred primary.
+   */
+  | { readonly kind: 'requested'; readonly by: string; readonly promotes: string | boolean; readonly isReturn: boolean }
   /** A message of the agent on the node. */
-  | { readonly kind: 'message'; readonly node: string; readonly code: string; readonly text: string }
+  | {
+      readonly kind: 'message';
+      readonly node: string;
+      readonly code: string;
+      readonly text: string;
+      readonly values: LoggedValues;
+    }
 );
 
 /** The resource IDs of PostgreSQL and of the clients' virtual IP. */
@@ -115,7 +127,7 @@ const eventParsers: readonly (readonly [RegExp, EventParser])[] = [
   [
     /(\S+)_[a-z]+_\d+\[\d+\] error output \[ (?:\w+: |ocf-exit-reason:)\[([A-Z_]+)\] (.*) \]$/,
     ([name, code = '', text = ''], { atMs, node }, { resource }) =>
-      name === resource ? { kind: 'message', node, code, text, atMs } : undefined,
+      name === resource ? { kind: 'message', node, code, ...readLineValues(text, code), atMs } : undefined,
   ],
   [
     /^(?:\[KNET *\] link: host: \d+ link: \d+ is down|\[TOTEM *\] (?:Token has not been received|A processor failed))/,
@@ -124,29 +136,21 @@ const eventParsers: readonly (readonly [RegExp, EventParser])[] = [
   // A rejoin in the background writes to the journal.
   [
     /^INFO: \[(WAL_PRESERVED)\] (.*)$/,
-    ([code = '', text = ''], { atMs, node }) => ({ kind: 'message', node, code, text, atMs }),
+    ([code = '', text = ''], { atMs, node }) => ({ kind: 'message', node, code, ...readLineValues(text, code), atMs }),
   ],
   [/^cfha watcher: commits are protected:/, (_, { atMs }) => ({ kind: 'commits protected', atMs })],
   [
     /^cfha watcher: \[COMMITS_UNPROTECTED\] (.*)$/,
     ([because = ''], { atMs }) => ({ kind: 'commits unprotected', because, atMs }),
   ],
-  [
-    /^confirmed by (.+? on \S+): (.*)$/,
-    ([by = '', plan = ''], { atMs, program }) =>
-      program === 'cfha' ? { kind: 'requested', by, plan, atMs } : undefined,
-  ],
+  [/^confirmed by ((.+?) on \S+): (.*)$/, parseConfirmation],
 ];
 
-/**
- * Returns true if a line of a plan names the next primary. A plan is the list of changes that a command prints before
- * it asks for confirmation. The plans of `cfha switchover`, `failover` and `standby` have such a line.
- */
-export const isPromotionPlan = (line: string): boolean => parsePlannedPrimary(line) !== undefined;
-
-/** Returns the next primary in such a line: the name of a node, or `a standby`. */
-export const parsePlannedPrimary = (line: string): string | undefined =>
-  /^(\S+|a standby) (?:is promoted|becomes the primary)/.exec(line)?.[1];
+function parseConfirmation([by = '', user, plan = '']: readonly string[], line: EventLine): LoggedEvent | undefined {
+  if (line.program !== 'cfha') return undefined;
+  const { promotes = false } = readLineValues(plan).values;
+  return { kind: 'requested', by, promotes, isReturn: user === returnCaller, atMs: line.atMs };
+}
 
 /**
  * Returns an artificial log line with the time of the last commit before a promotion, which Pacemaker's log lacks.

@@ -86,7 +86,7 @@ function awaitCleanup(view: View, progress: CommandProgress, planned: readonly N
   if (isCleared && wanted.every(({ name }) => isPostgresRunning(findNode(view, name))))
     return endCommand(0, `${goal} again`);
   const departure = firstDefined(...planned.map(({ name }) => findDeparture(view, progress.before, name)));
-  return endIfFailed(departure) ?? waitUntilLimit(progress, goal, 'see cfha status for the remedy');
+  return endIfFailed(departure) ?? waitUntilLimit(progress, goal);
 }
 
 function describeRepeatedFailure(view: View, name: string): string {

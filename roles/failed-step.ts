@@ -21,7 +21,8 @@ export function findNewFailure(view: View, before: View, name: string): string |
  * the node.
  */
 export function findFailedStart(view: View, before: View, name: string): string | undefined {
-  return (findNode(view, name)?.failures === Infinity ? findNewFailure : findDeparture)(view, before, name);
+  if (findNode(view, name)?.failures === Infinity) return findNewFailure(view, before, name);
+  return findDeparture(view, before, name);
 }
 
 /** Joins the failures of several nodes of which one would be enough; undefined while one of them has none. */

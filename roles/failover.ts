@@ -7,6 +7,9 @@ import { findBanObjection, findStandbySiteObjection } from '../status/judge/advi
 import { findMaintenanceObjection } from '../status/judge/cluster/pause-text.ts';
 import { findNewFailure } from './failed-step.ts';
 import {
+  statusAdvice,
+  refuseUnknownNode,
+  type Refusal,
   endCommand,
   firstDefined,
   buildRefusal,
@@ -53,35 +56,18 @@ export function promoteWithoutPrimary(to: string, loss: string | undefined): Reg
 }
 
 function planFailover(view: View, to: string, loss: string | undefined): CommandPlan {
+  const primary = findPrimaryNode(view);
+  if (primary !== undefined && isSameNode(primary.name, to))
+    return { nothing: `${primary.name} is the primary already` };
+  if (primary !== undefined) return buildRefusal(`${primary.name} is the primary`, `cfha switchover --to ${to}`);
   const node = findNode(view, to);
-  return (
-    firstDefined(refuseIfPrimaryExists(findPrimaryNode(view), to), ...listFailoverRefusals(view, node, to)) ??
-    buildFailoverPlan(view, node, loss)
-  );
+  if (node === undefined) return refuseUnknownNode(view, to);
+  return refuseFailover(view, node) ?? buildFailoverPlan(view, node, loss);
 }
 
-function refuseIfPrimaryExists(primary: NodeView | undefined, to: string): CommandPlan | undefined {
-  if (primary === undefined) return undefined;
-  return isSameNode(primary.name, to)
-    ? { nothing: `${primary.name} is the primary already` }
-    : buildRefusal(`${primary.name} is the primary`, `cfha switchover --to ${to}`);
-}
-
-/**
- * Returns the line of the plan about the logical slots that the agent drops after `--accept-loss all`. A subscriber
- * might have received WAL that the promoted node lacks. That subscriber would resume at an LSN beyond the promoted
- * node's end of WAL. So if its slot remained, the subscriber would skip new commits without an error.
- */
-function describeDroppedSlots(view: View, loss: string | undefined): readonly string[] {
-  const slots = listLogicalSlots(view);
-  return loss !== 'all' || slots.length === 0
-    ? []
-    : [`logical slots are dropped, because their subscribers may be ahead: ${slots.join(' ')}`];
-}
-
-function buildFailoverPlan(view: View, node: NodeView | undefined, loss: string | undefined): CommandPlan {
+function buildFailoverPlan(view: View, node: NodeView, loss: string | undefined): CommandPlan {
   const losses = findPossibleLosses(view, node);
-  const name = getNodeName(node);
+  const { name } = node;
   if (losses.length > 0 && loss === undefined)
     return buildRefusal(
       `a promotion of ${name} may lose data: ${losses.join('; ')}${formatCandidateLosses(view)}`,
@@ -92,15 +78,15 @@ function buildFailoverPlan(view: View, node: NodeView | undefined, loss: string 
       `${name} is recorded as out of date, so --accept-loss with a number of bytes is not enough: ${losses.join('; ')}${formatCandidateLosses(view)}`,
       `to promote it anyway: cfha failover --to ${name} --accept-loss all`,
     );
-  return {
-    plan: [
-      ...losses.map((line) => `may be lost: ${line}`),
-      ...(loss === undefined ? [] : [`accepted loss: ${loss === 'all' ? 'any' : `${loss} bytes`}`]),
-      ...describeDroppedSlots(view, loss),
-      `${name} is promoted`,
-    ],
-    wait: 'until the promotion (clients cannot write now)',
-  };
+  const plan = losses.map((line) => `may be lost: ${line}`);
+  if (loss !== undefined) plan.push(`accepted loss: ${loss === 'all' ? 'any' : `${loss} bytes`}`);
+  // A subscriber might have received WAL that the promoted node lacks, and would resume at an LSN beyond that node's end
+  // of WAL. If its slot remained, the subscriber would skip new commits without an error. So the agent drops the slot.
+  const slots = listLogicalSlots(view);
+  if (loss === 'all' && slots.length > 0)
+    plan.push(`logical slots are dropped, because their subscribers may be ahead: ${slots.join(' ')}`);
+  const promotion = { node: name, says: `${name} is promoted` };
+  return { plan: [...plan, promotion.says], wait: 'until the promotion (clients cannot write now)', promotion };
 }
 
 /**
@@ -112,21 +98,17 @@ function formatCandidateLosses(view: View): string {
   return all.length > 1 ? `. The choices: ${all.join('. ')}` : '';
 }
 
-function listFailoverRefusals(view: View, node: NodeView | undefined, to: string): (CommandPlan | undefined)[] {
+function refuseFailover(view: View, node: NodeView): Refusal | undefined {
+  const to = node.name;
   const objection = findStandbySiteObjection(view) ?? findMaintenanceObjection(view) ?? findBanObjection(view, node);
-  return [
-    refuseIf(
-      node === undefined,
-      `"${to}" is not a node of the cluster`,
-      `the nodes are ${view.nodes.map((n) => n.name).join(', ')}`,
-    ),
+  return firstDefined(
     objection && buildRefusal(objection.says, objection.todo),
     refuseIf(isReader(node), `${to} is a reader, which is never promoted`, describeLastResort(view, to)),
     refuseIf(!view.quorate, 'this partition of the cluster has no quorum', quorumRemedy),
-    refuseIf(node?.online !== true, `${to} is not online`, `pcs cluster start ${to}`),
+    refuseIf(!node.online, `${to} is not online`, `pcs cluster start ${to}`),
     refuseUnfencedNode(view),
-    refuseIf(node?.role === undefined, `PostgreSQL does not run on ${to}`, 'see cfha status for the remedy'),
-  ];
+    refuseIf(node.role === undefined, `PostgreSQL does not run on ${to}`, statusAdvice),
+  );
 }
 
 /** Bootstrap needs all nodes, so it cannot change the role of the only one that is left. */
@@ -135,7 +117,7 @@ function describeLastResort({ meta, resource, clone }: View, reader: string): st
   return `start another node. If all others are lost, make ${reader} a standby, which ends any replay delay: pcs resource meta ${resource} ${quoted(`${readersAttribute}=${formatReaders(others)}`)}; pcs constraint delete ${buildReaderConstraintId(clone, reader)}`;
 }
 
-function refuseUnfencedNode({ nodes, stonith }: View): CommandPlan | undefined {
+function refuseUnfencedNode({ nodes, stonith }: View): Refusal | undefined {
   const name = getNodeName(nodes.find(awaitsFencing));
   return refuseIf(
     stonith && name !== '',
@@ -163,8 +145,12 @@ type FailoverTarget = { readonly to: string; readonly loss: string | undefined }
 function nextFailoverStep(view: View, progress: CommandProgress, { to, loss }: FailoverTarget): CommandStep {
   const name = getNodeName(findNode(progress.before, to));
   const accepted = progress.done.includes('accept');
-  if (hasFinishedPromotion(view, name))
-    return deleteAcceptedLoss(view, progress, endCommand(0, `${name} is the primary`));
+  // The administrator has accepted the loss for this promotion only, so its record is deleted before the end.
+  const end = (code: 0 | 1, ...says: readonly string[]): CommandStep =>
+    accepted && !progress.done.includes('forget')
+      ? buildRunStep('forget', 'delete the record of the accepted loss', acceptedLossArgv(view, name, undefined))
+      : endCommand(code, ...says);
+  if (hasFinishedPromotion(view, name)) return end(0, `${name} is the primary`);
   if (loss !== undefined && !accepted)
     return buildRunStep('accept', 'record the accepted loss', acceptedLossArgv(view, name, loss), {
       kind: 'cfha-accept-loss',
@@ -172,23 +158,8 @@ function nextFailoverStep(view: View, progress: CommandProgress, { to, loss }: F
     });
   const failure = findPromotionFailure(view, progress.before, name);
   if (failure !== undefined || hasGivenUp(progress))
-    return deleteAcceptedLoss(
-      view,
-      progress,
-      endCommand(1, `${name} was not promoted`, failure ?? `for the cause: cfha explain --on ${name}`),
-    );
+    return end(1, `${name} was not promoted`, failure ?? `for the cause: cfha explain --on ${name}`);
   return { do: 'wait', for: `${name} is promoted`, seconds: promotionLimitSeconds };
-
-  /**
-   * Returns the step that deletes the attribute with the accepted loss, or `last` if there is none. The administrator
-   * has accepted the loss for this promotion only.
-   */
-  function deleteAcceptedLoss(now: View, { done }: CommandProgress, last: CommandStep): CommandStep {
-    const argv = acceptedLossArgv(now, name, undefined);
-    return accepted && !done.includes('forget')
-      ? { do: 'run', mark: 'forget', says: 'delete the record of the accepted loss', argv }
-      : last;
-  }
 }
 
 const hasGivenUp = ({ stopping, done, sinceMs }: CommandProgress): boolean =>

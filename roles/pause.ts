@@ -183,7 +183,7 @@ function nextResumeStep(view: View, progress: CommandProgress): CommandStep {
     standbys.every((node) => !canRunPostgres(node) || (isReady(node) && isFollowing(view, node)))
   )
     return endCommand(0, `the region is managed again: ${getNodeName(primary)} is the primary`);
-  return waitUntilLimit(progress, 'Pacemaker monitors a primary and its standbys', 'see cfha status for the remedy');
+  return waitUntilLimit(progress, 'Pacemaker monitors a primary and its standbys');
 }
 
 /** False for a node that is offline or in Pacemaker's standby mode. */

@@ -4,21 +4,48 @@ import type { Argv } from '../lib/host/processes/exec.ts';
 import { listConsumerSlots, type NodeView, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { holdsUpCommits } from '../lib/pacemaker/standbys.ts';
 import type { Mark } from '../lib/pacemaker/marks.ts';
+import { findMaintenanceObjection } from '../status/judge/cluster/pause-text.ts';
+import { quorumRemedy } from '../meta/status/problems.ts';
 
-/**
- * What a command prints before it acts: its plan, why there is `nothing` to do, or why it is `refused` and the remedy
- * (`todo`).
- */
-export type CommandPlan =
-  /** `plan`: what the command will do. `wait`: how long database clients wait meanwhile. */
-  | { readonly plan: readonly string[]; readonly wait: string; readonly loses?: boolean }
-  | { readonly nothing: string }
-  | { readonly refused: string; readonly todo: string };
+/** A planned shutdown of a server. Before the first step, `change/preparation.ts` does the long work for it. */
+export type Shutdown = {
+  /** True for the primary. The plan then names the long transactions, and the poolers pause. */
+  readonly isOfPrimary: boolean;
+  /** True with --force: no node is tested, and no replay is awaited. */
+  readonly force?: boolean;
+  /** The standby that must first replay its backlog. */
+  readonly successor?: NodeView;
+  /** The standbys that may become the primary. One of them must be fit. */
+  readonly candidates?: readonly NodeView[];
+  /** The node whose server starts again at once. Its settings must allow that. */
+  readonly restarted?: NodeView;
+  /** Returns true once the same primary may serve again: it has restarted, or the command was cancelled. */
+  readonly isOver?: (view: View, done: CommandProgress['done']) => boolean;
+};
+
+/** `plan`: what the command will do. `wait`: how long database clients wait meanwhile. */
+export type PlannedChange = {
+  readonly plan: readonly string[];
+  readonly wait: string;
+  readonly loses?: boolean;
+  readonly shutdown?: Shutdown;
+  /** For the history. `node`: undefined if the standbys elect one. `says`: the line of the plan about it. */
+  readonly promotion?: { readonly node: string | undefined; readonly says: string };
+  /** True if a standby replaces a running primary, now or at a scheduled time. That empties the unlogged tables. */
+  readonly replacesPrimary?: boolean;
+  /** The node whose standby may replay WAL for a long time before it streams. */
+  readonly awaitsStandby?: string;
+};
+
+export type Refusal = { readonly refused: string; readonly todo: string };
+
+/** What a command prints before it acts: its plan, why there is `nothing` to do, or why it is refused. */
+export type CommandPlan = PlannedChange | { readonly nothing: string } | Refusal;
 
 /**
  * The next action of a command: run a program, wait for a state, or end. `says`: the text for the administrator.
  * `mark`: the name under which the finished step is listed in `CommandProgress.done`. `sets`: what a watcher must undo
- * if the command dies before its end.
+ * if the command dies before its end. `reached`: how far the awaited work has come; any other value is progress.
  */
 export type CommandStep =
   | {
@@ -29,7 +56,7 @@ export type CommandStep =
       readonly mark: string;
       readonly sets?: Mark;
     }
-  | { readonly do: 'wait'; readonly for: string; readonly seconds: number }
+  | { readonly do: 'wait'; readonly for: string; readonly seconds: number; readonly reached?: string }
   | {
       readonly do: 'end';
       readonly code: 0 | 1 | 3;
@@ -42,14 +69,9 @@ export type CommandProgress = {
   readonly before: View;
   /** The labels (`mark`) of the finished `run` steps. A command reads them to decide its next step. */
   readonly done: readonly string[];
-  /** How long the command's `preparation` has taken. */
-  readonly preparedMs?: number | undefined;
   /** Milliseconds since the last `run` step, or since a recovery has last advanced. */
   readonly sinceMs: number;
-  /**
-   * Milliseconds without progress: the time since the description of the awaited state (`for` in a `wait` step) last
-   * changed.
-   */
+  /** Like `sinceMs`, but also restarted by each change of `reached` in a `wait` step. */
   readonly quietMs: number;
   /** The present time, in milliseconds since 1970. */
   readonly nowMs: number;
@@ -71,15 +93,6 @@ export function selectNextStep(command: RegionCommand, view: View, progress: Com
   return isFirstChange && progress.stopping ? endCommand(1, 'interrupted; nothing was changed') : step;
 }
 
-/** A planned shutdown of a server. `successor`: the standby that must first replay its backlog. */
-export type Preparation = {
-  readonly successor?: NodeView | undefined;
-  /** The standbys that may become the primary. One of them must be fit. */
-  readonly candidates?: readonly NodeView[];
-  /** The node whose server starts again at once. Its settings must allow that. */
-  readonly restarted?: NodeView | undefined;
-};
-
 /**
  * A command that changes a region. `plan` describes or refuses the change. `next` is called repeatedly, until it
  * returns an `end` step.
@@ -87,34 +100,46 @@ export type Preparation = {
 export type RegionCommand = {
   readonly plan: (view: View) => CommandPlan;
   readonly next: (view: View, progress: CommandProgress) => CommandStep;
-  /**
-   * Returns true if the command replaces a running primary. The plan then also names the unlogged tables that are
-   * emptied.
-   */
-  readonly movesPrimary?: (view: View) => boolean;
-  /**
-   * Returns true if the command shuts the primary down now. The plan then names the long transactions, and the poolers
-   * pause.
-   */
-  readonly stopsPrimary?: (view: View) => boolean;
-  /** Returns undefined if there is nothing to prepare for a shutdown. */
-  readonly preparation?: (view: View) => Preparation | undefined;
-  /** The node whose standby may replay WAL for a long time before it streams. */
-  readonly awaitsStandby?: string;
-  /**
-   * Returns true once the former primary may serve again: it has restarted, or the command was cancelled. The poolers
-   * then resume.
-   */
-  readonly isStopOver?: (view: View, progress: CommandProgress) => boolean;
 };
 
-export function buildRefusal(refused: string, todo: string): CommandPlan {
+export function buildRefusal(refused: string, todo: string): Refusal {
   return { refused, todo };
 }
 
 /** Returns a refusal with its reason and remedy if the condition `holds`; otherwise undefined. */
-export function refuseIf(holds: boolean, because: string, todo: string): CommandPlan | undefined {
+export function refuseIf(holds: boolean, because: string, todo: string): Refusal | undefined {
   return holds ? buildRefusal(because, todo) : undefined;
+}
+
+export const statusAdvice = 'see cfha status for the remedy';
+
+export const noPrimaryRefusal = buildRefusal(
+  'there is no primary',
+  'see cfha status; to promote a node: cfha failover --to NODE',
+);
+
+/** Pacemaker would act only when maintenance mode ends, perhaps while no administrator is present. */
+export function refuseInMaintenance(view: View): Refusal | undefined {
+  const objection = findMaintenanceObjection(view);
+  return objection && buildRefusal(objection.says, objection.todo);
+}
+
+/** Refuses unless Pacemaker can start or promote PostgreSQL on the node now. */
+export function refuseUnavailableNode(view: View, { name, online, standby }: NodeView): Refusal | undefined {
+  return firstDefined(
+    refuseInMaintenance(view),
+    refuseIf(!view.quorate, 'this partition of the cluster has no quorum', quorumRemedy),
+    refuseIf(!online, `${name} is not online`, `pcs cluster start ${name}`),
+    refuseIf(standby, `${name} is in standby`, `cfha unstandby ${name}`),
+  );
+}
+
+/**
+ * Returns the end of a location constraint that is created now. The constraint lasts that long only if its command has
+ * died in a region without watchers.
+ */
+export function calculateConstraintExpiry({ nowMs }: CommandProgress): Date {
+  return new Date(nowMs + 600_000);
 }
 
 /** Returns a step that runs a program. Afterwards `mark` is added to `CommandProgress.done`. */
@@ -131,7 +156,7 @@ export function firstDefined<T>(...candidates: readonly (T | undefined)[]): T | 
   return candidates.find((one) => one !== undefined);
 }
 
-export function refuseUnknownNode(view: View, name: string): CommandPlan {
+export function refuseUnknownNode(view: View, name: string): Refusal {
   return buildRefusal(
     `the cluster has no node "${name}"`,
     `the nodes are ${view.nodes.map((node) => node.name).join(', ')}`,
@@ -145,7 +170,7 @@ export function isPostgresRunning(node: NodeView | undefined): boolean {
 
 /** Returns the step that ends a command after a failure from failed-step.ts; undefined without a failure. */
 export function endIfFailed(failure: string | undefined): CommandStep | undefined {
-  return failure === undefined ? undefined : endCommand(1, failure, 'see cfha status for the remedy');
+  return failure === undefined ? undefined : endCommand(1, failure, statusAdvice);
 }
 
 const waitLimitSeconds = 120;
@@ -157,7 +182,7 @@ const waitLimitSeconds = 120;
 export function waitUntilLimit(
   { sinceMs, stopping }: CommandProgress,
   awaitedState: string,
-  timeoutAdvice: string,
+  timeoutAdvice = statusAdvice,
 ): CommandStep {
   if (stopping) return endCommand(1, `interrupted while waiting until ${awaitedState}`);
   return sinceMs < waitLimitSeconds * 1000

@@ -2,7 +2,6 @@
 // a clone (a new base backup) into a node attribute. The agent reads that attribute in its `start` action. The agent
 // rewinds or clones the data, and publishes its progress in another attribute.
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
-import { findMaintenanceObjection } from '../status/judge/cluster/pause-text.ts';
 import type { Argv } from '../lib/host/processes/exec.ts';
 import { createBanArgv, deleteConstraintArgv } from '../lib/pacemaker/cib/temporary-ban.ts';
 import { writeAttributeArgv } from '../lib/pacemaker/attributes.ts';
@@ -15,6 +14,13 @@ import { describeDivergedWal } from '../status/judge/nodes/refused-start.ts';
 import { listRejoins, formatRejoinProgress } from '../status/facts/rejoin-progress.ts';
 import { findDeparture } from './failed-step.ts';
 import {
+  statusAdvice,
+  calculateConstraintExpiry,
+  isPostgresRunning,
+  noPrimaryRefusal,
+  refuseUnavailableNode,
+  refuseUnknownNode,
+  type Refusal,
   buildRefusal,
   buildRunStep,
   describeStandbyStopWait,
@@ -35,7 +41,6 @@ import {
   type NodeView,
   type View,
 } from '../lib/pacemaker/cib/region-view.ts';
-import { quorumRemedy } from '../meta/status/problems.ts';
 import {
   describeExpectedFollowing,
   describeFollowing,
@@ -55,96 +60,76 @@ export type RejoinRequest = {
   readonly name: string;
   /** `rewind` or `clone`; undefined: rewind if possible, otherwise clone. */
   readonly way: RejoinMethod | undefined;
-  /** The expiry time of the constraint that keeps PostgreSQL stopped on the node. */
-  readonly until: Date;
 };
 
 export function rejoinNode(request: RejoinRequest): RegionCommand {
   const consent = request.way ?? 'rewind,clone';
   return {
     plan: (view) => planRejoin(view, request),
-    next: (view, progress) => nextRejoinStep(view, progress, { ...request, consent }),
-    awaitsStandby: request.name,
+    next: (view, progress) => nextRejoinStep(view, progress, { name: request.name, consent }),
   };
 }
 
 function planRejoin(view: View, { name, way }: RejoinRequest): CommandPlan {
   const node = findNode(view, name);
+  if (node === undefined) return refuseUnknownNode(view, name);
   if (way === undefined && isFollowing(view, node) && !isRejoining(view, node))
     return { nothing: `${name} ${describeFollowing(view, node)}` };
-  return firstDefined(...listRejoinRefusals(view, node, name)) ?? buildRejoinPlan(view, node, way);
+  return refuseRejoin(view, node) ?? buildRejoinPlan(view, node, way);
 }
 
-/** Returns the reasons to refuse `cfha rejoin` or `cfha unlock` for a node. */
-export function listRejoinRefusals(view: View, node: NodeView | undefined, name: string): (CommandPlan | undefined)[] {
-  const maintenance = findMaintenanceObjection(view);
+/** Returns the first reason to refuse `cfha rejoin` or `cfha unlock` for a node. */
+export function refuseRejoin(view: View, node: NodeView): Refusal | undefined {
+  const { name } = node;
   const primary = findPrimaryNode(view);
-  const [what, ours, theirs] = getAttribute(view, node, 'evidence')?.split(' ') ?? [];
-  return [
-    refuseIf(
-      node === undefined,
-      `"${name}" is not a node of the cluster`,
-      `the nodes are ${view.nodes.map((one) => one.name).join(', ')}`,
-    ),
-    refuseIf(
-      primary === undefined,
-      'there is no primary',
-      'see cfha status; to promote a node: cfha failover --to NODE',
-    ),
-    refuseIf(node === primary, `${name} is the primary`, `to make it a standby: cfha switchover`),
-    maintenance && buildRefusal(maintenance.says, maintenance.todo),
-    refuseIf(!view.quorate, 'this partition of the cluster has no quorum', quorumRemedy),
-    refuseIf(node?.online !== true, `${name} is not online`, `pcs cluster start ${name}`),
-    refuseIf(node?.standby === true, `${name} is in standby`, `cfha unstandby ${name}`),
+  if (primary === undefined) return noPrimaryRefusal;
+  if (node === primary) return buildRefusal(`${name} is the primary`, 'to make it a standby: cfha switchover');
+  const [what, ours = '?', theirs = '?'] = getAttribute(view, node, 'evidence')?.split(' ') ?? [];
+  return firstDefined(
+    refuseUnavailableNode(view, node),
     refuseIf(
       what === 'foreign',
-      `the data on ${name} belong to another database cluster (system identifier ${ours ?? '?'}, the primary has ${theirs ?? '?'}) and are never replaced`,
+      `the data on ${name} belong to another database cluster (system identifier ${ours}, the primary has ${theirs}) and are never replaced`,
       `find out whose data these are, move the content of the data directory away, then cfha rejoin ${name}`,
     ),
-  ];
+  );
 }
 
-function buildRejoinPlan(view: View, node: NodeView | undefined, way: RejoinMethod | undefined): CommandPlan {
-  const [name, primary] = [getNodeName(node), getNodeName(findPrimaryNode(view))];
+function buildRejoinPlan(view: View, node: NodeView, way: RejoinMethod | undefined): CommandPlan {
+  const { name } = node;
+  const primary = getNodeName(findPrimaryNode(view));
   const ways: Record<RejoinMethod | 'either', string> = {
     rewind: `${name} is rewound to ${primary}: the blocks that changed since their divergence are copied`,
     clone: `a base backup of ${primary} is taken into a new directory on ${name}, and replaces the old data when it is complete`,
     either: `${name} is rewound to ${primary} if possible, otherwise cloned from it`,
   };
-  const runs = node?.role !== undefined && !isRejoining(view, node);
+  const isUnderWay = isRejoining(view, node);
   const lost = describeDivergedWal(view, node);
-  return {
-    ...(lost.length > 0 && !isRejoining(view, node) && { loses: true }),
-    plan: [
-      ...(runs ? [`PostgreSQL stops on ${name}`] : []),
-      ...lost,
-      ways[way ?? 'either'],
-      describeRejoinEnd(view, name),
-    ],
-    wait: describeStandbyStopWait(view, name),
-  };
+  const plan: string[] = [];
+  if (node.role !== undefined && !isUnderWay) plan.push(`PostgreSQL stops on ${name}`);
+  if (lost !== undefined) plan.push(`lost: ${lost}`);
+  plan.push(ways[way ?? 'either'], describeRejoinEnd(view, name));
+  const loses = lost !== undefined && !isUnderWay;
+  return { plan, wait: describeStandbyStopWait(view, name), loses, awaitsStandby: name };
 }
 
 function isRejoining(view: View, node: NodeView | undefined): boolean {
   return getAttribute(view, node, 'rejoin') !== undefined;
 }
 
-/**
- * A rejoin that the administrator has confirmed. `consent`: the permitted methods, such as `rewind,clone`. `until`: see
- * `RejoinRequest`.
- */
-type ConsentedRejoin = { readonly name: string; readonly consent: string; readonly until: Date };
+/** A rejoin that the administrator has confirmed. `consent`: the permitted methods, such as `rewind,clone`. */
+type ConsentedRejoin = { readonly name: string; readonly consent: string };
 
 function nextRejoinStep(view: View, progress: CommandProgress, work: ConsentedRejoin): CommandStep {
-  const before = findNode(progress.before, work.name);
+  const { name } = work;
+  const before = findNode(progress.before, name);
   // If a rejoin is under way already, the command only waits for its end.
-  if (isRejoining(progress.before, before)) return waitForStreaming(view, progress, work.name);
+  if (isRejoining(progress.before, before)) return waitForStreaming(view, progress, name);
   if (!progress.done.includes('word')) return buildConsentStep(view, work);
-  const runs = before?.role !== undefined;
-  return (
-    (runs ? nextServerRestartStep : nextClearFailuresStep)(view, progress, work) ??
-    waitForStreaming(view, progress, work.name)
-  );
+  const step = isPostgresRunning(before)
+    ? nextServerRestartStep(view, progress, name)
+    : nextClearFailuresStep(view, progress, name);
+  return step ?? waitForStreaming(view, progress, name);
 }
 
 /**
@@ -152,10 +137,7 @@ function nextRejoinStep(view: View, progress: CommandProgress, work: ConsentedRe
  * node. `consent` lists the permitted methods, such as `rewind,clone`. The step's `mark` is the text "word", as in "the
  * administrator's word". `--json` prints the mark, so it must not change.
  */
-export function buildConsentStep(
-  view: View,
-  { name, consent }: Pick<ConsentedRejoin, 'name' | 'consent'>,
-): CommandStep {
+export function buildConsentStep(view: View, { name, consent }: ConsentedRejoin): CommandStep {
   const says = `record the permission to rejoin ${getNodeName(findNode(view, name))}: ${consent}`;
   return { do: 'run', mark: 'word', says, argv: consentArgv(view, name, consent) };
 }
@@ -166,12 +148,8 @@ export function buildConsentStep(
  */
 function consentArgv(view: View, name: string, value: string | undefined): Argv {
   const { name: attribute, lifetime } = attributes.rejoinConsent;
-  return writeAttributeArgv({
-    node: getNodeName(findNode(view, name)),
-    name: attribute(view.resource),
-    lifetime,
-    value,
-  });
+  const node = getNodeName(findNode(view, name));
+  return writeAttributeArgv({ node, name: attribute(view.resource), lifetime, value });
 }
 
 /**
@@ -179,20 +157,23 @@ function consentArgv(view: View, name: string, value: string | undefined): Argv 
  * clones only in its `start` action. A temporary constraint stops PostgreSQL, and is then removed. Returns undefined
  * after the removal.
  */
-function nextServerRestartStep(
-  view: View,
-  progress: CommandProgress,
-  { name, until }: ConsentedRejoin,
-): CommandStep | undefined {
+function nextServerRestartStep(view: View, progress: CommandProgress, name: string): CommandStep | undefined {
   const { done } = progress;
   const node = findNode(view, name);
   if (done.includes('return')) return undefined;
   if (done.includes('cancel'))
-    return nextConsentDeletionStep(view, progress, {
-      name,
-      last: endCommand(1, `cancelled: PostgreSQL did not stop on ${name}`),
+    return endRejoin(progress, name, endCommand(1, `cancelled: PostgreSQL did not stop on ${name}`));
+  if (!done.includes('leave')) {
+    const ban = {
+      id: constraintId,
+      operation: 'eq',
+      node: getNodeName(node),
+      until: calculateConstraintExpiry(progress),
+    } as const;
+    return buildRunStep('leave', `stop PostgreSQL on ${ban.node} temporarily`, createBanArgv(view, ban), {
+      kind: constraintId,
     });
-  if (!done.includes('leave')) return buildTemporaryStopStep(view, getNodeName(node), until);
+  }
   if (node?.role === undefined) return nextStepToAllowStart(view, progress, name);
   return progress.stopping || isStalled(progress)
     ? { do: 'run', mark: 'cancel', says: 'remove the constraint', argv: deleteConstraintArgv(constraintId) }
@@ -205,26 +186,15 @@ function nextServerRestartStep(
  */
 function nextStepToAllowStart(view: View, progress: CommandProgress, name: string): CommandStep {
   const hasFailed = (findNode(view, name)?.failures ?? 0) > 0;
-  const says = `allow PostgreSQL to start on ${name}`;
-  return (
-    (hasFailed ? nextClearFailuresStep(view, progress, { name }) : undefined) ?? {
-      do: 'run',
-      mark: 'return',
-      says,
-      argv: deleteConstraintArgv(constraintId),
-    }
-  );
+  const clearing = hasFailed ? nextClearFailuresStep(view, progress, name) : undefined;
+  return clearing ?? buildRunStep('return', `allow PostgreSQL to start on ${name}`, deleteConstraintArgv(constraintId));
 }
 
 /**
  * Returns the step that clears the node's failures, so that Pacemaker starts PostgreSQL again; undefined once that step
  * has run.
  */
-export function nextClearFailuresStep(
-  view: View,
-  { done }: CommandProgress,
-  { name }: Pick<ConsentedRejoin, 'name'>,
-): CommandStep | undefined {
+export function nextClearFailuresStep(view: View, { done }: CommandProgress, name: string): CommandStep | undefined {
   if (done.includes('cleanup')) return undefined;
   return buildRunStep('cleanup', `clear the failures on ${name}`, cleanupArgv(view, name));
 }
@@ -236,26 +206,15 @@ export function nextClearFailuresStep(
 export function waitForStreaming(view: View, progress: CommandProgress, name: string): CommandStep {
   const node = findNode(view, name);
   if (isFollowing(view, node) && !isRejoining(view, node))
-    return nextConsentDeletionStep(view, progress, {
-      name,
-      last: endCommand(0, `${name} ${describeFollowing(view, node)}`),
-    });
+    return endRejoin(progress, name, endCommand(0, `${name} ${describeFollowing(view, node)}`));
   if (progress.done.length > 0 && hasFailedAgain(view, progress, name)) return retryOrFail(view, progress, name);
-  const last = endIfFailed(findDeparture(view, progress.before, name));
-  return last === undefined
-    ? waitWhileAdvancing(view, progress, name)
-    : nextConsentDeletionStep(view, progress, { name, last });
-}
-
-function waitWhileAdvancing(view: View, progress: CommandProgress, name: string): CommandStep {
+  const departure = endIfFailed(findDeparture(view, progress.before, name));
+  if (departure !== undefined) return endRejoin(progress, name, departure);
   if (progress.stopping)
     return endCommand(1, `interrupted: the rejoin of ${name} continues; to see its progress: cfha status`);
-  return isStalled(progress) && !isJobSilentlyAtWork(view, findNode(view, name), progress)
-    ? nextConsentDeletionStep(view, progress, {
-        name,
-        last: endCommand(1, `${name} does not stream`, 'see cfha status for the remedy'),
-      })
-    : { do: 'wait', for: describeWaitForStreaming(view, name, progress), seconds: stallSeconds };
+  if (isStalled(progress) && !isJobSilentlyAtWork(view, node, progress))
+    return endRejoin(progress, name, endCommand(1, `${name} does not stream`, statusAdvice));
+  return { do: 'wait', ...describeWaitForStreaming(view, name, progress), seconds: stallSeconds };
 }
 
 /** The agent refuses a start with these codes if it has no consent. */
@@ -272,8 +231,7 @@ function retryOrFail(view: View, progress: CommandProgress, name: string): Comma
   if (hasRetryLeft && codesWithoutConsent.includes(parseExitReason(reason).code))
     return buildRunStep('retry', `start ${name} again, with the permission`, cleanupArgv(view, name));
   const advice = 'for the remedy, run cfha explain with the code of the message';
-  const last = endCommand(1, `PostgreSQL failed on ${name}: ${reason}`, advice);
-  return nextConsentDeletionStep(view, progress, { name, last });
+  return endRejoin(progress, name, endCommand(1, `PostgreSQL failed on ${name}: ${reason}`, advice));
 }
 
 function isStalled({ quietMs }: CommandProgress): boolean {
@@ -291,31 +249,22 @@ function isJobSilentlyAtWork(view: View, node: NodeView | undefined, { nowMs }: 
   return node?.role === 'Unpromoted' && node.monitored && getAttribute(view, node, 'status') === 'STOP' && !isCopying;
 }
 
-function describeWaitForStreaming(view: View, name: string, { nowMs, replayed }: CommandProgress): string {
-  // Each change of the returned text is printed, and counts as progress. The transfer rate in the text depends on the
-  // current time. That time is rounded down to 5 s, so that the text does not change at every poll.
+function describeWaitForStreaming(view: View, name: string, { nowMs, replayed }: CommandProgress) {
+  // Each change of the text is printed. The transfer rate in the text depends on the current time. That time is rounded
+  // down to 5 s, so that the text does not change at every poll.
   const now = new Date(nowMs - (nowMs % 5000));
   const found = listRejoins(view, now).find(({ node }) => isSameNode(node, name));
   const goal = `${name} ${describeExpectedFollowing(view, name)}`;
-  if (replayed !== undefined) return `${goal}: it has replayed the WAL up to ${replayed}`;
-  return found === undefined ? goal : `${goal}: ${formatRejoinProgress(found)}`;
+  if (replayed !== undefined) return { for: `${goal}: it has replayed the WAL up to ${replayed}`, reached: replayed };
+  if (found === undefined) return { for: goal };
+  return { for: `${goal}: ${formatRejoinProgress(found)}`, reached: `${found.way} ${found.doneBytes}` };
 }
 
 /**
  * Returns the step that deletes the node attribute that permits the rewind or clone, or `last` if there is none to
  * delete. The administrator has permitted only this one rejoin.
  */
-function nextConsentDeletionStep(
-  view: View,
-  { done }: CommandProgress,
-  { name, last }: { name: string; last: CommandStep },
-): CommandStep {
-  return done.includes('word') && !done.includes('forget')
-    ? { do: 'run', mark: 'forget', says: 'delete the permission to rejoin', argv: consentArgv(view, name, undefined) }
-    : last;
-}
-
-function buildTemporaryStopStep(view: View, node: string, until: Date): CommandStep {
-  const argv = createBanArgv(view, { id: constraintId, operation: 'eq', node, until });
-  return buildRunStep('leave', `stop PostgreSQL on ${node} temporarily`, argv, { kind: constraintId });
+function endRejoin({ before, done }: CommandProgress, name: string, last: CommandStep): CommandStep {
+  if (!done.includes('word') || done.includes('forget')) return last;
+  return buildRunStep('forget', 'delete the permission to rejoin', consentArgv(before, name, undefined));
 }

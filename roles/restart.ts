@@ -13,10 +13,12 @@ import {
 import type { Argv } from '../lib/host/processes/exec.ts';
 import { writeAttributeArgv } from '../lib/pacemaker/attributes.ts';
 import { attributes } from '../meta/attributes.ts';
-import { findMaintenanceObjection } from '../status/judge/cluster/pause-text.ts';
 import { findFailedStart, findNewFailure } from './failed-step.ts';
 import {
-  buildRefusal,
+  statusAdvice,
+  noPrimaryRefusal,
+  refuseInMaintenance,
+  type Refusal,
   buildRunStep,
   describeStandbyStopWait,
   endCommand,
@@ -33,37 +35,55 @@ import {
 } from './region-command.ts';
 import { describeExpectedFollowing, describeFollowing, isFollowing } from '../lib/pacemaker/standbys.ts';
 
-const statusAdvice = 'see cfha status for the remedy';
-
 /**
  * Returns the command `cfha restart` for the node `name`. `id`: a number that identifies this restart request, such as
  * the current time.
  */
 export function restartPostgres(name: string, id: number): RegionCommand {
-  const stopsPrimary = (view: View): boolean => findNode(view, name) === findPrimaryNode(view);
+  const request = { name, id: String(id) };
   return {
-    plan: (view) => planRestart(view, findNode(view, name), name),
-    stopsPrimary,
-    preparation: (view) => ({ restarted: findNode(view, name) }),
-    isStopOver: (view) => getAttribute(view, findNode(view, name), 'restart') === `${id} done`,
-    next: (view, progress) => nextRestartStep(view, progress, { name, id: String(id) }),
+    plan: (view) => planRestart(view, request),
+    next: (view, progress) => nextRestartStep(view, progress, request),
   };
 }
 
-function planRestart(view: View, node: NodeView | undefined, name: string): CommandPlan {
+function planRestart(view: View, { name, id }: RestartRequest): CommandPlan {
+  const node = findNode(view, name);
   if (node === undefined) return refuseUnknownNode(view, name);
-  return (
-    firstDefined(...listRestartRefusals(view, node)) ??
-    (node === findPrimaryNode(view) ? planPrimaryRestart(node) : planStandbyRestart(view, node))
-  );
+  const primary = findPrimaryNode(view);
+  const refusal = refuseRestart(view, node);
+  if (refusal !== undefined) return refusal;
+  if (!isPrimary(view, primary)) return noPrimaryRefusal;
+  if (node !== primary)
+    return {
+      plan: [
+        `PostgreSQL restarts on ${node.name} and ${describeExpectedFollowing(view, node.name, getNodeName(primary))} again`,
+      ],
+      wait: describeStandbyStopWait(
+        view,
+        node.name,
+        `commits wait until ${node.name} streams again, usually a few seconds`,
+      ),
+      shutdown: { isOfPrimary: false, restarted: node },
+    };
+  const isOver = (now: View): boolean => getAttribute(now, findNode(now, name), 'restart') === `${id} done`;
+  return {
+    plan: [
+      `${node.name} writes a checkpoint while clients continue`,
+      `PostgreSQL restarts on ${node.name}, which stays the primary`,
+      'if PostgreSQL does not start, Pacemaker promotes a standby, on which unlogged tables are empty',
+    ],
+    wait: 'until PostgreSQL has restarted, usually a few seconds, and must reconnect',
+    shutdown: { isOfPrimary: true, restarted: node, isOver },
+  };
 }
 
-function listRestartRefusals(view: View, node: NodeView): (CommandPlan | undefined)[] {
-  const maintenance = findMaintenanceObjection(view);
-  return [
-    maintenance && buildRefusal(maintenance.says, maintenance.todo),
+function refuseRestart(view: View, node: NodeView): Refusal | undefined {
+  const mode = view.parameters['rep_mode'];
+  return firstDefined(
+    refuseInMaintenance(view),
     refuseIf(
-      !usesReplication(view),
+      mode !== 'async' && mode !== 'sync',
       'the agent restarts PostgreSQL only with rep_mode=async or rep_mode=sync',
       `pcs resource restart ${view.clone}`,
     ),
@@ -73,36 +93,7 @@ function listRestartRefusals(view: View, node: NodeView): (CommandPlan | undefin
       `the ${node.pendingOperation ?? ''} operation of PostgreSQL is still running on ${node.name}`,
       'run the same command again',
     ),
-    refuseIf(
-      !isPrimary(view, findPrimaryNode(view)),
-      'there is no primary',
-      'see cfha status; to promote a node: cfha failover --to NODE',
-    ),
-  ];
-}
-
-function usesReplication({ parameters }: View): boolean {
-  return parameters['rep_mode'] === 'async' || parameters['rep_mode'] === 'sync';
-}
-
-function planPrimaryRestart({ name }: NodeView): CommandPlan {
-  return {
-    plan: [
-      `${name} writes a checkpoint while clients continue`,
-      `PostgreSQL restarts on ${name}, which stays the primary`,
-      'if PostgreSQL does not start, Pacemaker promotes a standby, on which unlogged tables are empty',
-    ],
-    wait: 'until PostgreSQL has restarted, usually a few seconds, and must reconnect',
-  };
-}
-
-function planStandbyRestart(view: View, { name }: NodeView): CommandPlan {
-  return {
-    plan: [
-      `PostgreSQL restarts on ${name} and ${describeExpectedFollowing(view, name, getNodeName(findPrimaryNode(view)))} again`,
-    ],
-    wait: describeStandbyStopWait(view, name, `commits wait until ${name} streams again, usually a few seconds`),
-  };
+  );
 }
 
 type RestartRequest = { readonly name: string; readonly id: string };
@@ -112,32 +103,27 @@ function nextRestartStep(view: View, progress: CommandProgress, request: Restart
   const node = findNode(view, request.name);
   if (done.includes('withdraw')) return endCommand(1, `PostgreSQL was not restarted on ${request.name}`, statusAdvice);
   if (done.includes('request')) return waitForRestart(view, progress, request);
-  return stopping
-    ? endCommand(1, 'interrupted; nothing was changed')
-    : buildRunStep(
-        'request',
-        `request the restart on ${getNodeName(node)}`,
-        restartRequestArgv(view, node, request.id),
-      );
+  if (stopping) return endCommand(1, 'interrupted; nothing was changed');
+  const says = `request the restart on ${getNodeName(node)}`;
+  return buildRunStep('request', says, restartRequestArgv(view, node, request.id));
 }
 
 function waitForRestart(view: View, progress: CommandProgress, { name, id }: RestartRequest): CommandStep {
   const node = findNode(view, name);
   const state = getAttribute(view, node, 'restart');
   const failure = findRestartFailure(view, progress.before, name);
-  if (state === id && isRequestVoid(progress, failure))
+  const isVoid = progress.stopping || progress.sinceMs > requestPickupTimeoutMs || failure !== undefined;
+  if (state === id && isVoid)
     return buildRunStep('withdraw', 'withdraw the request', restartRequestArgv(view, node, undefined));
   const successor = findNewPrimary(view, progress.before, name);
   if (successor !== undefined)
     return endCommand(1, `PostgreSQL did not start on ${name}: ${successor.name} is the primary`, statusAdvice);
-  return state === `${id} done` && hasReplicationRecovered(view, progress.before)
-    ? endCommand(0, describeSuccess(view, getNodeName(node)))
-    : (endIfFailed(failure) ??
-        waitUntilLimit(progress, `PostgreSQL has restarted on ${name} and all standbys stream`, statusAdvice));
+  if (state === `${id} done` && hasReplicationRecovered(view, progress.before))
+    return endCommand(0, describeSuccess(view, getNodeName(node)));
+  return (
+    endIfFailed(failure) ?? waitUntilLimit(progress, `PostgreSQL has restarted on ${name} and all standbys stream`)
+  );
 }
-
-const isRequestVoid = ({ stopping, sinceMs }: CommandProgress, failure: string | undefined): boolean =>
-  stopping || sinceMs > requestPickupTimeoutMs || failure !== undefined;
 
 /** The restart runs in a monitor, so a server that does not start fails that monitor. */
 function findRestartFailure(view: View, before: View, name: string): string | undefined {

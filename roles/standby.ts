@@ -3,6 +3,8 @@ import { isReader } from '../lib/pacemaker/node-roles.ts';
 import { describeSlotCarry, describeSlotResult, refuseSlotLoss } from './change/consumer-slots.ts';
 import { findFailedStart, findNewFailure, joinIfAllFailed } from './failed-step.ts';
 import {
+  statusAdvice,
+  refuseInMaintenance,
   buildRefusal,
   buildRunStep,
   describeRoleChangeWait,
@@ -26,7 +28,6 @@ import {
   type NodeView,
   type View,
 } from '../lib/pacemaker/cib/region-view.ts';
-import { findMaintenanceObjection } from '../status/judge/cluster/pause-text.ts';
 import {
   describeExpectedFollowing,
   describeFollowing,
@@ -39,31 +40,13 @@ import { writeAttributeArgv } from '../lib/pacemaker/attributes.ts';
 import type { Mark } from '../lib/pacemaker/marks.ts';
 
 /**
- * Returns a refusal in maintenance mode. Pacemaker would stop or start PostgreSQL only when that mode ends, perhaps
- * while no administrator is present.
- */
-function refuseInMaintenance(view: View): CommandPlan | undefined {
-  const objection = findMaintenanceObjection(view);
-  return objection && buildRefusal(objection.says, objection.todo);
-}
-
-/** Returns a streaming standby that could replace the primary, whose name is `without`; undefined if there is none. */
-function findSuccessor(view: View, without: string): NodeView | undefined {
-  return listStreamingSuccessors(view).find((node) => node.name !== without);
-}
-
-/**
  * Returns the command that puts a node into Pacemaker's standby mode, which stops PostgreSQL on the node. If the node
  * is the primary, a standby is promoted.
  */
 export function putIntoStandby(name: string): RegionCommand {
-  const hasPrimary = (view: View): boolean => findNode(view, name) === findPrimaryNode(view);
   return {
     plan: (view) => planStandby(view, findNode(view, name), name),
     next: (view, progress) => nextStandbyStep(view, progress, name),
-    preparation: (view) => (hasPrimary(view) ? { candidates: listStreamingSuccessors(view) } : undefined),
-    movesPrimary: hasPrimary,
-    stopsPrimary: hasPrimary,
   };
 }
 
@@ -78,23 +61,21 @@ function planStandby(view: View, node: NodeView | undefined, name: string): Comm
 }
 
 function planPrimaryStandby(view: View, node: NodeView, stops: string): CommandPlan {
-  const next = findSuccessor(view, node.name);
-  if (next === undefined)
-    return buildRefusal(
-      `${node.name} is the primary, and no standby streams from it`,
-      'see cfha status for the remedy',
-    );
   const candidates = listStreamingSuccessors(view);
-  return (
-    refuseSlotLoss(view, candidates) ?? {
-      plan: [
-        `${listPromotableNodes(view).length > 2 ? 'a standby' : next.name} becomes the primary with all WAL of ${node.name}`,
-        ...describeSlotCarry(view, candidates),
-        stops,
-      ],
-      wait: describeRoleChangeWait(view),
-    }
-  );
+  const next = candidates.find(({ name }) => name !== node.name);
+  if (next === undefined)
+    return buildRefusal(`${node.name} is the primary, and no standby streams from it`, statusAdvice);
+  const refusal = refuseSlotLoss(view, candidates);
+  if (refusal !== undefined) return refusal;
+  const successor = listPromotableNodes(view).length > 2 ? undefined : next.name;
+  const says = `${successor ?? 'a standby'} becomes the primary with all WAL of ${node.name}`;
+  return {
+    plan: [says, ...describeSlotCarry(view, candidates), stops],
+    wait: describeRoleChangeWait(view),
+    promotion: { node: successor, says },
+    replacesPrimary: true,
+    shutdown: { isOfPrimary: true, candidates },
+  };
 }
 
 /** A node stays in standby only if the command succeeds, because the region may have no other node left. */
@@ -105,13 +86,11 @@ function nextStandbyStep(view: View, progress: CommandProgress, name: string): C
   if (!done.includes('standby'))
     return buildStandbyModeStep('standby', node, isOwnMark ? { kind: 'cfha-standby', nodes: [node] } : undefined);
   const step = waitForStandby(view, progress, name);
-  const [failure] = readFailure(step);
+  const failure = step.do === 'end' && step.code === 1 ? step.says[0] : undefined;
   if (done.includes('unstandby'))
-    return endCommand(1, failure ?? 'cancelled', `${name} is not in standby`, 'see cfha status for the remedy');
+    return endCommand(1, failure ?? 'cancelled', `${name} is not in standby`, statusAdvice);
   return failure !== undefined && isOwnMark ? buildStandbyModeStep('unstandby', node) : step;
 }
-
-const readFailure = (step: CommandStep): readonly string[] => (step.do === 'end' && step.code === 1 ? step.says : []);
 
 function endInStandby(view: View, before: View, name: string): CommandStep {
   const slots = findPrimaryNode(before) === findNode(before, name) ? describeSlotResult(view, before) : [];
@@ -127,14 +106,8 @@ function waitForStandby(view: View, progress: CommandProgress, name: string): Co
     (one) => one.online && !one.standby && one.name !== getNodeName(node),
   );
   const failure = joinIfAllFailed(others.map((one) => findNewFailure(view, progress.before, one.name)));
-  return (
-    endIfFailed(failure) ??
-    waitUntilLimit(
-      progress,
-      `PostgreSQL has stopped on ${name} and the region has its primary`,
-      `see cfha status for the remedy`,
-    )
-  );
+  const goal = `PostgreSQL has stopped on ${name} and the region has its primary`;
+  return endIfFailed(failure) ?? waitUntilLimit(progress, goal);
 }
 
 /**
@@ -164,20 +137,12 @@ function nextStandbyEndStep(view: View, progress: CommandProgress, name: string)
   const now = getAttribute(view, node, 'status') === 'STOP' ? 'PostgreSQL is stopped' : 'it does not stream';
   return (
     endIfFailed(findFailedStart(view, progress.before, name)) ??
-    waitUntilLimit(
-      progress,
-      `${name} ${describeExpectedFollowing(view, name)}`,
-      `${now}; see cfha status for the remedy`,
-    )
+    waitUntilLimit(progress, `${name} ${describeExpectedFollowing(view, name)}`, `${now}; ${statusAdvice}`)
   );
 }
 
 function buildStandbyModeStep(mark: 'standby' | 'unstandby', node: string, sets?: Mark): CommandStep {
   const value = mark === 'standby' ? 'on' : undefined;
-  return buildRunStep(
-    mark,
-    `${mark} ${node}`,
-    writeAttributeArgv({ node, name: 'standby', lifetime: 'forever', value }),
-    sets,
-  );
+  const argv = writeAttributeArgv({ node, name: 'standby', lifetime: 'forever', value });
+  return buildRunStep(mark, `${mark} ${node}`, argv, sets);
 }

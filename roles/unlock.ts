@@ -2,11 +2,11 @@
 // WAL that the new primary might lack. To discard such WAL, an administrator must give its exact number of bytes.
 import { describeRejoinEnd } from '../lib/pacemaker/standbys.ts';
 import { readAgentParameters } from '../status/facts/agent-parameters.ts';
-import { describeDivergedWal } from '../status/judge/nodes/refused-start.ts';
-import { buildConsentStep, waitForStreaming, listRejoinRefusals, nextClearFailuresStep } from './rejoin.ts';
+import { readRecordedDivergence, describeDivergedWal } from '../status/judge/nodes/refused-start.ts';
+import { buildConsentStep, waitForStreaming, refuseRejoin, nextClearFailuresStep } from './rejoin.ts';
 import {
+  refuseUnknownNode,
   endCommand,
-  firstDefined,
   buildRefusal,
   type CommandStep,
   type CommandPlan,
@@ -28,78 +28,59 @@ import {
  */
 export function unlockNode(name: string, accept: string | undefined): RegionCommand {
   return {
-    plan: (view) => planUnlock(view, findNode(view, name), { name, accept }),
+    plan: (view) => planUnlock(view, { name, accept }),
     next: (view, progress) => nextUnlockStep(view, progress, { name, accept }),
-    awaitsStandby: name,
   };
 }
 
 type UnlockRequest = { readonly name: string; readonly accept: string | undefined };
 
-function planUnlock(view: View, node: NodeView | undefined, { name, accept }: UnlockRequest): CommandPlan {
-  if (node?.role !== undefined) return { nothing: `PostgreSQL runs on ${name}: there is nothing to unlock` };
-  return firstDefined(...listRejoinRefusals(view, node, name)) ?? planUnlockByRecordedDivergence(view, node, accept);
-}
-
-/**
- * Returns the plan according to the agent's last comparison of WAL. If the WAL has diverged, `accept` must equal the
- * lost bytes.
- */
-function planUnlockByRecordedDivergence(
-  view: View,
-  node: NodeView | undefined,
-  accept: string | undefined,
-): CommandPlan {
-  const [name, primary] = [getNodeName(node), getNodeName(findPrimaryNode(view))];
-  const [what, bytes = ''] = getAttribute(view, node, 'evidence')?.split(' ') ?? [];
-  if (what !== 'diverged') return planWalComparison(view, node, accept);
-  const [loss = ''] = describeDivergedWal(view, node);
-  if (accept === undefined)
-    return buildRefusal(
-      loss.replace('lost:', 'would be lost:'),
-      `to accept this loss: cfha unlock ${name} --accept-loss ${bytes}`,
-    );
+/** Plans by the agent's last comparison of WAL. If the WAL has diverged, `accept` must equal the lost bytes. */
+function planUnlock(view: View, { name: given, accept }: UnlockRequest): CommandPlan {
+  const node = findNode(view, given);
+  if (node === undefined) return refuseUnknownNode(view, given);
+  const { name } = node;
+  if (node.role !== undefined) return { nothing: `PostgreSQL runs on ${name}: there is nothing to unlock` };
+  const refusal = refuseRejoin(view, node);
+  if (refusal !== undefined) return refusal;
+  const bytes = readRecordedDivergence(view, node)?.bytes;
+  const loss = describeDivergedWal(view, node);
+  if (bytes === undefined || loss === undefined) return planWalComparison(view, node, accept);
+  const command = `cfha unlock ${name} --accept-loss ${bytes}`;
+  if (accept === undefined) return buildRefusal(`would be lost: ${loss}`, `to accept this loss: ${command}`);
   if (accept !== bytes)
     return buildRefusal(
-      `--accept-loss ${accept} differs from the actual loss: ${loss}`,
-      `to accept the loss: cfha unlock ${name} --accept-loss ${bytes}`,
+      `--accept-loss ${accept} differs from the actual loss: lost: ${loss}`,
+      `to accept the loss: ${command}`,
     );
-  return {
-    plan: [
-      loss,
-      `${name} is rewound to ${primary} if possible, otherwise cloned from it`,
-      describeRejoinEnd(view, name),
-    ],
-    wait: 'not at all',
-  };
+  const way = `${name} is rewound to ${getNodeName(findPrimaryNode(view))} if possible, otherwise cloned from it`;
+  return { plan: [`lost: ${loss}`, way, describeRejoinEnd(view, name)], wait: 'not at all', awaitsStandby: name };
 }
 
 /**
  * Returns the plan for a node without a recorded divergence. The node's agent compares the WAL with the primary's
  * again, and removes PGSQL.lock if nothing is lost.
  */
-function planWalComparison(view: View, node: NodeView | undefined, accept: string | undefined): CommandPlan {
-  const [name, primary] = [getNodeName(node), getNodeName(findPrimaryNode(view))];
+function planWalComparison(view: View, node: NodeView, accept: string | undefined): CommandPlan {
+  const { name } = node;
+  const primary = getNodeName(findPrimaryNode(view));
   const why = /^unknown (.*)$/.exec(getAttribute(view, node, 'evidence') ?? '')?.[1];
   if (accept !== undefined) return buildRefusal(`no loss is known on ${name}`, `compare again: cfha unlock ${name}`);
-  return {
-    plan: [
-      why === undefined ? `no divergence of ${name} is recorded` : `the last comparison failed: ${why}`,
-      `${name} compares its WAL with that of ${primary} again; the agent removes PGSQL.lock if ${primary} has all of it`,
-      ...(rejoinsAutomatically(view)
-        ? [
-            `if the WAL has diverged, the parameter rejoin lets the agent discard the rows that only ${name} has; only their WAL is saved`,
-          ]
-        : []),
-    ],
-    wait: 'not at all',
-  };
+  const plan = [
+    why === undefined ? `no divergence of ${name} is recorded` : `the last comparison failed: ${why}`,
+    `${name} compares its WAL with that of ${primary} again; the agent removes PGSQL.lock if ${primary} has all of it`,
+  ];
+  if (rejoinsAutomatically(view))
+    plan.push(
+      `if the WAL has diverged, the parameter rejoin lets the agent discard the rows that only ${name} has; only their WAL is saved`,
+    );
+  return { plan, wait: 'not at all', awaitsStandby: name };
 }
 
 function nextUnlockStep(view: View, progress: CommandProgress, { name, accept }: UnlockRequest): CommandStep {
   if (accept !== undefined && !progress.done.includes('word'))
     return buildConsentStep(view, { name, consent: `rewind,clone accept ${accept}` });
-  const last = nextClearFailuresStep(view, progress, { name }) ?? waitForStreaming(view, progress, name);
+  const last = nextClearFailuresStep(view, progress, name) ?? waitForStreaming(view, progress, name);
   return last.do === 'end' && last.code === 0 && accept === undefined
     ? endCommand(0, ...last.says, describeLoss(view, name))
     : last;

@@ -186,7 +186,8 @@ async function preserveDivergedWal(
   const gap = incomplete === undefined ? '' : `${file} does not list all lost transactions (${incomplete})`;
   const commits = `${transactions.length}${gap === '' ? '' : ' or more'}`;
   const { unrecorded, ...waits } = recordLoss(folder, commitList, context);
-  const info = { code: 'WAL_PRESERVED', commits, file, ...waits } as const;
+  const values = { commits: transactions.length, mayLackCommits: gap !== '', file, ...waits };
+  const info = { code: 'WAL_PRESERVED', commits, file, ...waits, values } as const;
   return { ...joinNotes([unarchived, gap, unrecorded]), info };
 }
 

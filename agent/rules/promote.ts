@@ -21,7 +21,7 @@ import { stopPeersOfGivenUpTimelines } from './election/give-up.ts';
 import { deleteGivenUpMark } from './election/given-up-mark.ts';
 import { deleteLaterPromotions, formatTimelineId, isPromotionOrdered } from './election/timeline-record.ts';
 import { recordPromotionIntent } from './election/promotion-intent.ts';
-import { readAcceptedLoss, describePossibleLoss } from './election/lag.ts';
+import { classifyHolding, readAcceptedLoss, describePossibleLoss } from './election/lag.ts';
 import { awaitMonitorSql, findMonitorSqlFailure } from './monitor.ts';
 import { deleteStandbyObstacle, findStandbyObstacle, buildStandbyRestartSteps } from './settings/standby-obstacle.ts';
 import { buildSettingOverrides } from './settings/overrides.ts';
@@ -100,7 +100,8 @@ function promoteCandidate({ answer, position }: PromotionCandidate, snapshot: Sn
     { do: 'remove file', file: 'standby.signal' },
     { do: 'start server', ...buildSettingOverrides({ snapshot, call }) },
   ];
-  const because: Reason = { code: 'PROMOTING', position, loss: describePossibleLoss(answer, snapshot, call) };
+  const values = { holds: classifyHolding(answer, snapshot, call) };
+  const because: Reason = { code: 'PROMOTING', position, loss: describePossibleLoss(answer, snapshot, call), values };
   const promote: readonly Step[] = [...clearPromotionPath(answer), { do: 'promote server' }];
   const records: readonly Step[] = [
     ...first,

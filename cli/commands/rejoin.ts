@@ -35,12 +35,8 @@ export const rejoinDeclaration = declareCommand({
       return 2;
     }
     const way = rewind ? 'rewind' : clone ? 'clone' : undefined;
-    const { calculateConstraintExpiry, performRegionCommand } = await import('../../roles/change/perform.ts');
+    const { performRegionCommand } = await import('../../roles/change/perform.ts');
     const { rejoinNode } = await import('../../roles/rejoin.ts');
-    return performRegionCommand(
-      () => rejoinNode({ name: node, way, until: calculateConstraintExpiry() }),
-      options,
-      terminal(),
-    );
+    return performRegionCommand(rejoinNode({ name: node, way }), options, terminal());
   },
 });

@@ -100,10 +100,9 @@ export function findEvents(
  * fencing is sent only after a minute. If a promotion follows, the fencing becomes a part of the failover entry and
  * gets no event of its own.
  */
-function isReadyToSendHere({ kind, node, cause, phases, atMs }: HistoryEntry, facts: EventFacts): boolean {
+function isReadyToSendHere({ kind, node, executor = '', phases, atMs }: HistoryEntry, facts: EventFacts): boolean {
   const last = phases.at(-1);
-  if (kind === 'fencing')
-    return cause.toLowerCase().endsWith(`(by ${facts.node.toLowerCase()})`) && facts.nowMs - atMs > 2 * debounceMs;
+  if (kind === 'fencing') return isSameNode(executor, facts.node) && facts.nowMs - atMs > 2 * debounceMs;
   return (
     isSameNode(node, facts.node) &&
     (last === undefined || last.phase === 'address' || facts.nowMs - last.atMs > debounceMs)

@@ -20,7 +20,8 @@ import { isRootControlledFile } from '../../lib/host/files/as-owner.ts';
 
 const deliveryTimeoutSeconds = 30;
 /** The retry delay starts at `firstRetryDelayMs`, and doubles after each failed delivery up to `maxRetryDelayMs`. */
-const [firstRetryDelayMs, maxRetryDelayMs] = [5000, 600_000];
+const firstRetryDelayMs = 5000;
+const maxRetryDelayMs = 600_000;
 
 const receiverSchema = z.object({ command: z.string(), url: z.string(), ca: z.string() }).partial();
 const monitoringSchema = z.object({ events: receiverSchema.optional() });

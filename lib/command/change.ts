@@ -8,6 +8,7 @@ import { createSpawnExec } from '../host/processes/spawn.ts';
 import { runReportingErrors, type Output, type Terminal } from '../host/terminal.ts';
 import { createReporter, printPlan, selectPlan, type NoSteps, type PlannedSteps, type Report } from './plan.ts';
 import { isStepOfChange } from '../host/login/caller.ts';
+import { appendValues } from '../../meta/logged-values.ts';
 
 /** The flags `--plan`, `--yes`, `--json` and `--accept-loss`. */
 export type ChangeOptions = Readonly<Record<'plan' | 'yes' | 'json', boolean>> & { readonly acceptLoss?: unknown };
@@ -29,6 +30,8 @@ type Work = PlannedSteps & {
   readonly identity?: unknown;
   /** The text of the journal line. By default the first step. */
   readonly summary?: string | undefined;
+  /** For the history. `node`: undefined if the standbys elect one. `says` takes the place of `summary`. */
+  readonly promotion?: { readonly node: string | undefined; readonly says: string } | undefined;
   /**
    * True if `run` will probably find nothing to do. The region's record then gets an entry only with the first step.
    */
@@ -159,7 +162,7 @@ async function runWork(work: Work, { change, options: { json }, terminal }: Cont
   return code === 1 && isStopping() ? 130 : code;
 }
 
-const summarize = ({ summary, plan }: Work): string => summary ?? plan[0] ?? '';
+const summarize = ({ promotion, summary, plan }: Work): string => promotion?.says ?? summary ?? plan[0] ?? '';
 
 /** Returns the change that has come first, if any. */
 async function claimAndBegin(work: Work): Promise<string | undefined> {
@@ -172,6 +175,7 @@ async function claimAndBegin(work: Work): Promise<string | undefined> {
 /** Logs who makes the change, which `cfha history` shows. A host without a journal does not prevent the change. */
 async function writeJournalLine(work: Work, { caller, exec = createSpawnExec() }: ChangeTerminal): Promise<void> {
   if (caller === undefined) return;
-  const line = cleanLine(`confirmed by ${caller}: ${summarize(work)}`);
+  const promotes = work.promotion === undefined ? false : (work.promotion.node ?? true);
+  const line = appendValues(cleanLine(`confirmed by ${caller}: ${summarize(work)}`), { promotes });
   await exec({ argv: ['logger', '--tag', 'cfha', '--', line], timeoutMs: 2000 });
 }

@@ -1,6 +1,7 @@
 // Finds the complete message of this node's last failure in Pacemaker's log. The CIB has only the beginning of an exit
 // reason.
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
+import { splitValues } from '../../meta/logged-values.ts';
 
 /** The default of Pacemaker's variable PCMK_logfile. */
 export const defaultLogPath = '/var/log/pacemaker/pacemaker.log';
@@ -17,7 +18,7 @@ export function parseLastFailure(log: string, resource: string): string | undefi
     const [, action, text] = failurePattern.exec(line) ?? [];
     const [, time = ''] = /^(\w{3} \d\d [\d:]{8})/.exec(line) ?? [];
     const name = action?.startsWith(`${resource}_`) === true ? action.slice(resource.length + 1) : '_';
-    return text === undefined || name.includes('_') ? [] : [`${time} ${name}: ${text}`];
+    return text === undefined || name.includes('_') ? [] : [`${time} ${name}: ${splitValues(text).sentence}`];
   });
   return failures.at(-1)?.trim();
 }

@@ -12,7 +12,7 @@ import {
 import { isTrue } from '../../lib/pacemaker/cib/values.ts';
 import { formatSlotNames, type ConsumerSlot } from '../../meta/consumer-slots.ts';
 import { parseWalSources, unsentWalPort } from '../../meta/wal/unsent.ts';
-import { buildRefusal, type CommandPlan } from '../region-command.ts';
+import { buildRefusal, type Refusal } from '../region-command.ts';
 
 export function listUnsynchronisedSlots(view: View, standby: NodeView): readonly ConsumerSlot[] {
   const synchronised = listSynchronisedSlots(view, standby);
@@ -46,7 +46,7 @@ function findCarryObstacle(view: View, standby: NodeView): Obstacle | undefined 
 }
 
 /** Returns a refusal if one of the standbys that may be promoted would lack a slot. */
-export function refuseSlotLoss(view: View, candidates: readonly NodeView[]): CommandPlan | undefined {
+export function refuseSlotLoss(view: View, candidates: readonly NodeView[]): Refusal | undefined {
   for (const standby of candidates) {
     const slots = listUnsynchronisedSlots(view, standby);
     const obstacle = slots.length === 0 ? undefined : findCarryObstacle(view, standby);

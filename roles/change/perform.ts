@@ -1,10 +1,9 @@
-// Performs a command that changes a running region: makes its plan, prepares the shutdown of the primary, and pauses
-// the poolers.
+// Performs a command that changes a running region. `propose` makes the plan. After the consent, `carryOut` prepares
+// the shutdown of a server, if the plan has one, and takes the steps.
 import { changedPlanMessage, performChange, type ChangeOptions, type Proposal } from '../../lib/command/change.ts';
-import { printPlan } from '../../lib/command/plan.ts';
+import { printPlan, selectPlan } from '../../lib/command/plan.ts';
 import { askVersionRefusal } from '../../lib/postgres/known-version.ts';
 import {
-  createTransactionWait,
   noteLongTransactions,
   type TransactionNotes,
   type TransactionOptions,
@@ -12,22 +11,18 @@ import {
 import { readRegion } from '../../status/collect/cib-query.ts';
 import { locateData } from '../../status/facts/agent-parameters.ts';
 import { readMeasuredRegion } from '../../status/read.ts';
-import { createPrimaryQuery } from '../switchover/primary-query.ts';
-import { performSteps, pollIntervalMs, type StepContext } from './step-loop.ts';
-import { createStepPrinter } from './step-printer.ts';
+import { createPrimaryQuery, findUnloggedLoss } from './primary-queries.ts';
+import { createStepPrinter, takeSteps, type StepContext } from './step-loop.ts';
 import { isDeepStrictEqual } from 'node:util';
-import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
-import type { CommandPlan, CommandProgress, RegionCommand } from '../region-command.ts';
-import { findPrimaryNode, getAttribute, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import type { CommandPlan, PlannedChange, RegionCommand } from '../region-command.ts';
+import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import { readPoolers, type Poolers } from '../../lib/postgres/client/pooler.ts';
-import { isPromotionPlan } from '../../history/signs.ts';
 import { createPoolerPauseToggle, describePause } from '../switchover/pooler-pause.ts';
-import { findUnloggedLoss, warnAboutUnloggedTables } from '../switchover/unlogged-query.ts';
 import { prepareShutdown } from './preparation.ts';
-import { refuseUnfitNodes, testNodes } from './successor-test.ts';
+import { refuseUnfitNodes } from './successor-test.ts';
 import { describeMissingCheckpoint, writeCheckpoint } from './checkpoint.ts';
 
 export type RegionCommandOptions = ChangeOptions &
@@ -43,29 +38,23 @@ export type RegionCommandOptions = ChangeOptions &
  */
 type CommandFactory = (view: View, exec: Exec) => RegionCommand | Promise<RegionCommand>;
 
-type RunContext = StepContext &
-  TransactionOptions & {
-    readonly terminal: Terminal;
-    readonly json: boolean;
-    readonly poolers: Poolers | undefined;
-  };
+/** One call of a command. `unlogged`: the warnings about unlogged tables, once they have been searched for. */
+type Call = {
+  readonly options: RegionCommandOptions;
+  readonly terminal: Terminal;
+  readonly exec: Exec;
+  readonly read: () => Promise<View>;
+  unlogged?: readonly string[];
+};
 
-/**
- * The lifetime of the location constraint that a switchover or a rejoin creates. It expires only if the command
- * has died in a region without watchers.
- */
-const constraintLifetimeMs = 600_000;
-
-/** Returns the expiry time for a temporary location constraint that is created now. */
-export function calculateConstraintExpiry(): Date {
-  return new Date(timeOfDayMs() + constraintLifetimeMs);
-}
-
-/**
- * Paused poolers hold back their clients until a poll finds the new primary, so this interval is shorter than the usual
- * one.
- */
-const pausedPollIntervalMs = 100;
+/** A command with the plan that the administrator has seen, and the region on which that plan rests. */
+type Change = {
+  readonly command: RegionCommand;
+  readonly plan: PlannedChange;
+  readonly view: View;
+  readonly poolers: Poolers | undefined;
+  readonly emptiesUnlogged: boolean;
+};
 
 /** Prints the plan, asks the administrator, and takes the steps until the region has the intended state. */
 export function performRegionCommand(
@@ -73,149 +62,79 @@ export function performRegionCommand(
   options: RegionCommandOptions,
   terminal: Terminal,
 ): Promise<number> {
-  const { resource, json, pause, waitForTransactions } = options;
-  const { stopping } = terminal;
   const exec = createSpawnExec();
-  const read = () => readRegion(exec, resource);
-  let unlogged: readonly string[] | undefined;
-  const propose = async (): Promise<Proposal> => {
-    const created = typeof wanted === 'function' ? await wanted(await read(), exec) : wanted;
-    // The search is slow and its sizes keep changing, so it is made once, and before the reading on which the plan
-    // rests.
-    unlogged ??= await findUnloggedLoss(created, read, exec);
-    const command = warnAboutUnloggedTables(created, unlogged);
-    const view = await read();
-    const plan = options.plan ? await planByLastMeasurement(command, view, exec) : command.plan(view);
-    if (!('plan' in plan)) return plan;
-    const refused = await askVersionRefusal(exec, locateData(view));
-    if (refused !== undefined) return { refused };
-    const poolers = pause === false ? undefined : findPoolersToPause(command, view);
-    const printer = createStepPrinter(json, terminal);
-    const context = { read, exec, stopping, printer, terminal, json, poolers, waitForTransactions };
-    return {
-      ...plan,
-      ...(await noteEffectOnClients(command, view, context)),
-      identity: plan,
-      summary: plan.plan.find(isPromotionPlan),
-      run: () => prepareAndPerformSteps(command, view, context),
-    };
-  };
-  return performChange({ plan: propose, stopping }, options, terminal);
+  const call: Call = { options, terminal, exec, read: () => readRegion(exec, options.resource) };
+  return performChange({ plan: () => propose(wanted, call), stopping: terminal.stopping }, options, terminal);
 }
 
-function findPoolersToPause(command: RegionCommand, view: View): Poolers | undefined {
-  return command.stopsPrimary?.(view) === true ? readPoolers() : undefined;
+async function propose(wanted: RegionCommand | CommandFactory, call: Call): Promise<Proposal> {
+  const { options, exec, read } = call;
+  const command = typeof wanted === 'function' ? await wanted(await read(), exec) : wanted;
+  let view = await read();
+  // The search is slow and its sizes keep changing, so it is made once, and the region is read again after it.
+  if (call.unlogged === undefined && replacesPrimary(command.plan(view))) {
+    call.unlogged = await findUnloggedLoss(view, exec);
+    view = await read();
+  }
+  const plan = command.plan(view);
+  if (!('plan' in plan)) return plan;
+  if (options.plan && plan.shutdown !== undefined && plan.shutdown.force !== true) {
+    // `--plan` may not even ask the nodes to measure again, so their last measurements count.
+    const unfit = refuseUnfitNodes(await readMeasuredRegion(view, exec), plan.shutdown);
+    if (unfit !== undefined) return unfit;
+  }
+  const refused = await askVersionRefusal(exec, locateData(view));
+  if (refused !== undefined) return { refused };
+
+  const { unlogged = [] } = call;
+  const stopsPrimary = plan.shutdown?.isOfPrimary === true;
+  const poolers = stopsPrimary && options.pause !== false ? readPoolers() : undefined;
+  const change = { command, plan, view, poolers, emptiesUnlogged: unlogged.length > 0 };
+  const shown = { plan: [...plan.plan, ...unlogged], wait: plan.wait, loses: change.emptiesUnlogged || plan.loses };
+  const notes = stopsPrimary ? await noteEffectOnClients(change, call) : {};
+  return { ...shown, ...notes, identity: shown, promotion: plan.promotion, run: () => carryOut(change, call) };
 }
 
-async function noteEffectOnClients(command: RegionCommand, view: View, context: RunContext): Promise<TransactionNotes> {
-  if (command.stopsPrimary?.(view) !== true) return {};
-  const notes = await noteLongTransactions(createPrimaryQuery(view, context.exec), context);
-  const warnings = [
-    ...(notes.warnings ?? []),
-    ...(await describeMissingCheckpoint(view, context.exec)),
-    ...(context.poolers === undefined ? [] : await describePause(context.poolers)),
-  ];
+const replacesPrimary = (plan: CommandPlan): boolean => 'plan' in plan && plan.replacesPrimary === true;
+
+async function noteEffectOnClients({ view, poolers }: Change, { exec, options }: Call): Promise<TransactionNotes> {
+  const notes = await noteLongTransactions(createPrimaryQuery(view, exec), options);
+  const warnings = [...(notes.warnings ?? []), ...(await describeMissingCheckpoint(view, exec))];
+  if (poolers !== undefined) warnings.push(...(await describePause(poolers)));
   return warnings.length === 0 ? notes : { ...notes, warnings };
 }
 
-/** For `--plan`, which may not even ask the nodes to measure again. */
-async function planByLastMeasurement(command: RegionCommand, view: View, exec: Exec): Promise<CommandPlan> {
-  const plan = command.plan(view);
-  const preparation = 'plan' in plan ? command.preparation?.(view) : undefined;
-  return (preparation && refuseUnfitNodes(await readMeasuredRegion(view, exec), preparation)) ?? plan;
-}
+/** Returns the exit code. */
+async function carryOut(change: Change, { options, terminal, exec, read }: Call): Promise<number> {
+  const { command, plan, view, poolers, emptiesUnlogged } = change;
+  const { json, waitForTransactions } = options;
+  const { stopping } = terminal;
+  const { shutdown, awaitsStandby } = plan;
+  const printer = createStepPrinter(json, terminal);
+  const context: StepContext = { read, exec, stopping, printer, awaitsStandby, emptiesUnlogged };
+  if (shutdown === undefined) return takeSteps(command, view, context);
 
-/**
- * Reads the region again after a preparation. Returns undefined if the command's plan differs from the one for
- * `before`.
- */
-async function readIfPlanUnchanged(
-  command: RegionCommand,
-  before: View,
-  { read, terminal }: RunContext,
-): Promise<View | undefined> {
-  const present = await read();
-  if (isDeepStrictEqual(command.plan(present), command.plan(before))) return present;
-  terminal.err(changedPlanMessage);
-  return undefined;
-}
-
-/**
- * A long wait would outdate the preparation, and a transaction may become long during the preparation. So there are two
- * waits.
- */
-async function preparePrimaryStop(
-  command: RegionCommand,
-  view: View,
-  context: RunContext,
-): Promise<CommandPlan | undefined> {
-  const world = { ...context, report: context.printer.progress };
-  const preparation = command.preparation?.(view);
-  const wait = createTransactionWait(createPrimaryQuery(view, context.exec), world);
-  const refusal = await wait();
-  if (refusal !== undefined || preparation === undefined || context.stopping()) return refusal;
-  return (await prepareShutdown(preparation, view, world)) ?? wait();
-}
-
-async function prepareAndPerformSteps(command: RegionCommand, before: View, context: RunContext): Promise<number> {
-  const stopsPrimary = command.stopsPrimary?.(before) === true;
-  const ofStandby = stopsPrimary ? undefined : command.preparation?.(before);
-  if (!stopsPrimary && ofStandby === undefined) return performStepsWithPoolerPause(command, before, context);
-  return performStepsAfter(
-    () =>
-      ofStandby === undefined
-        ? preparePrimaryStop(command, before, context)
-        : testNodes(ofStandby, before, { ...context, report: context.printer.progress }),
-    { command, before },
-    context,
-  );
-}
-
-async function performStepsAfter(
-  prepare: () => Promise<CommandPlan | undefined>,
-  { command, before }: { readonly command: RegionCommand; readonly before: View },
-  context: RunContext,
-): Promise<number> {
-  const startedMs = monotonicMs();
-  const refusal = await prepare();
+  const world = { exec, stopping, report: printer.progress, waitForTransactions };
+  const refusal = await prepareShutdown(shutdown, view, world);
   if (refusal !== undefined) {
-    printPlan(refusal, context.json, context.terminal);
+    printPlan(refusal, json, terminal);
     return 2;
   }
-  const present = await readIfPlanUnchanged(command, before, context);
-  return present === undefined
-    ? 2
-    : performStepsWithPoolerPause(command, present, { ...context, preparedMs: monotonicMs() - startedMs });
-}
+  // A forced shutdown has had no checkpoint, and the pause of the poolers must not last as long as one.
+  if (shutdown.force === true && poolers !== undefined)
+    await writeCheckpoint(view, { ...world, report: printer.poolers });
 
-/**
- * The poolers stay paused until a primary has the virtual IP, and that primary is another one or will not be stopped
- * any more.
- */
-export function mustStayPaused(command: RegionCommand, view: View, progress: CommandProgress): boolean {
-  const primary = findPrimaryNode(view);
-  if (primary === undefined || getAttribute(view, primary, 'recovery') !== undefined) return true;
-  if (view.vip !== undefined && view.vip.on !== primary.name) return true;
-  return primary.name === findPrimaryNode(progress.before)?.name && command.isStopOver?.(view, progress) !== true;
-}
+  const present = await read();
+  if (!isDeepStrictEqual(selectPlan(command.plan(present)), selectPlan(plan))) {
+    terminal.err(changedPlanMessage);
+    return 2;
+  }
+  if (poolers === undefined) return takeSteps(command, present, context);
 
-/**
- * Runs the steps of a command. The connection poolers are paused at most once, and are resumed at the end, even after
- * an error.
- */
-async function performStepsWithPoolerPause(command: RegionCommand, before: View, context: RunContext): Promise<number> {
-  const { poolers } = context;
-  if (poolers === undefined) return performSteps(command, before, context);
-  // A forced switchover has had no preparation, and the pause must not last as long as a checkpoint.
-  if (command.preparation?.(before) === undefined)
-    await writeCheckpoint(before, { ...context, report: context.printer.poolers });
-  const present = await readIfPlanUnchanged(command, before, context);
-  if (present === undefined) return 2;
-  const setPaused = createPoolerPauseToggle(poolers, context.exec, context.printer.poolers);
-  let isPaused = !context.stopping();
-  const beforeStep: StepContext['beforeStep'] = async (view, progress) => {
-    await setPaused((isPaused &&= mustStayPaused(command, view, progress)));
-    return isPaused ? pausedPollIntervalMs : pollIntervalMs;
-  };
-  return performSteps(command, present, { ...context, beforeStep }).finally(() => setPaused(false));
+  const setPaused = createPoolerPauseToggle(poolers, exec, printer.poolers);
+  try {
+    return await takeSteps(command, present, { ...context, poolerPause: { shutdown, setPaused } });
+  } finally {
+    await setPaused(false);
+  }
 }

@@ -14,7 +14,8 @@ const intervalMs = 5000;
  * The result stays the same while the server does not answer, so that silence is no progress.
  */
 export function watchReplayPosition(name: string | undefined, exec: Exec): (view: View) => Promise<string | undefined> {
-  let [position, askedMs]: [string | undefined, number] = [undefined, monotonicMs()];
+  let position: string | undefined;
+  let askedMs = monotonicMs();
   return async (view) => {
     const node = name === undefined ? undefined : findNode(view, name);
     const runs = node?.role === 'Unpromoted' && getAttribute(view, node, 'status') !== 'STOP';

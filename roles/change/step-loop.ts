@@ -1,74 +1,93 @@
 // Takes the steps of a command that changes a running region, and measures how long it has waited without progress.
+import { setTimeout as sleep } from 'node:timers/promises';
 import { getCurrentChange } from '../../lib/changes/current.ts';
-import type { createStepPrinter } from './step-printer.ts';
+import { createReporter } from '../../lib/command/plan.ts';
+import type { Output } from '../../lib/host/terminal.ts';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
-import { selectNextStep, type CommandStep, type CommandProgress, type RegionCommand } from '../region-command.ts';
-import { getAttribute, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import {
+  type Shutdown,
+  selectNextStep,
+  type CommandStep,
+  type CommandProgress,
+  type RegionCommand,
+} from '../region-command.ts';
+import { findPrimaryNode, getAttribute, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { watchReplayPosition } from './replay-position.ts';
 import { watchRecoveryRecords } from '../../meta/recovery-record.ts';
 import { listRecoveries } from '../../status/judge/nodes/recovery.ts';
 import type { MarkKind } from '../../lib/pacemaker/marks.ts';
 import { forgetMark, recordMark } from '../../lib/pacemaker/own-marks.ts';
 
-export const pollIntervalMs = 250;
+const pollIntervalMs = 250;
+/** Paused poolers hold back their clients until a poll finds the new primary. */
+const pausedPollIntervalMs = 100;
 
 export type StepContext = {
   readonly read: () => Promise<View>;
   readonly exec: Exec;
   readonly stopping: () => boolean;
   readonly printer: ReturnType<typeof createStepPrinter>;
-  readonly preparedMs?: number;
-  /** Runs before each step. Returns the poll interval in ms, which applies if the step is a wait. */
-  readonly beforeStep?: (view: View, progress: CommandProgress) => Promise<number>;
+  readonly awaitsStandby: string | undefined;
+  readonly emptiesUnlogged: boolean;
+  /** With this, the poolers are paused before the first step, and resumed as soon as a primary serves again. */
+  readonly poolerPause?: { readonly shutdown: Shutdown; readonly setPaused: (isPaused: boolean) => Promise<void> };
 };
 
 /** Takes the steps of a command until it ends, and reads the CIB again after each step. Returns the exit code. */
-export async function performSteps(
-  command: RegionCommand,
-  before: View,
-  { read, exec, stopping, printer, beforeStep, preparedMs }: StepContext,
-): Promise<0 | 1 | 3> {
-  let progress: CommandProgress = { before, done: [], sinceMs: 0, quietMs: 0, nowMs: timeOfDayMs(), stopping: false };
-  let since = monotonicMs();
-  let awaited = { for: '', at: since };
-  let view = before;
-  const marks = new Set<MarkKind>();
-  const readReplayed = watchReplayPosition(command.awaitsStandby, exec);
+export async function takeSteps(command: RegionCommand, before: View, context: StepContext): Promise<0 | 1 | 3> {
+  const { read, exec, stopping, printer, emptiesUnlogged, poolerPause } = context;
+  const readReplayed = watchReplayPosition(context.awaitsStandby, exec);
   const followRecoveries = createRecoveryFollower(printer.progress);
+  const marks = new Set<MarkKind>();
+  const done: string[] = [];
+  let view = before;
+  let ranAt = monotonicMs();
+  let advance: { reached: string | undefined; at: number } = { reached: undefined, at: ranAt };
+  let isPaused = poolerPause !== undefined && !stopping();
   for (;;) {
-    const waitMs = (await beforeStep?.(view, progress)) ?? pollIntervalMs;
+    if (poolerPause !== undefined) {
+      if (isPaused) isPaused = mustStayPaused(poolerPause.shutdown, view, { before, done });
+      await poolerPause.setPaused(isPaused);
+    }
     const replayed = await readReplayed(view);
     const now = monotonicMs();
-    const advancedAt = followRecoveries(view, now);
-    const times = {
-      sinceMs: now - Math.max(since, advancedAt),
-      quietMs: now - Math.max(awaited.at, advancedAt),
-      nowMs: timeOfDayMs(),
-    };
-    const step = selectNextStep(command, view, {
-      ...progress,
-      ...times,
-      preparedMs,
-      replayed,
-      stopping: stopping(),
-    });
-    awaited = updateAwaitedState(step, awaited, now);
-    await forgetMarksAtEnd(step, marks, exec);
+    const sinceMs = now - Math.max(ranAt, followRecoveries(view, now));
+    const quietMs = Math.min(sinceMs, now - advance.at);
+    const progress = { before, done, sinceMs, quietMs, nowMs: timeOfDayMs(), replayed, emptiesUnlogged };
+    const step = selectNextStep(command, view, { ...progress, stopping: stopping() });
+    if (step.do === 'end') {
+      // A command that reaches its end has removed each mark, or wants it to stay. After an error, a watcher undoes them.
+      for (const kind of marks) await forgetMark(kind, exec);
+      printer.step(step);
+      return step.code;
+    }
     printer.step(step);
-    if (step.do === 'end') return step.code;
     if (step.do === 'run') {
       await executeRunStep(step, marks, exec);
-      progress = { ...progress, done: [...progress.done, step.mark] };
-      since = monotonicMs();
-    } else await new Promise((resolve) => setTimeout(resolve, waitMs));
+      done.push(step.mark);
+      ranAt = monotonicMs();
+    } else {
+      if (step.reached !== advance.reached) advance = { reached: step.reached, at: now };
+      await sleep(isPaused ? pausedPollIntervalMs : pollIntervalMs);
+    }
     view = (await readRegionIfAnswering(read)) ?? view;
   }
 }
 
-/** A command that reaches its end has removed each mark, or wants it to stay. After an error, a watcher undoes them. */
-async function forgetMarksAtEnd(step: CommandStep, marks: ReadonlySet<MarkKind>, exec: Exec): Promise<void> {
-  if (step.do === 'end') for (const kind of marks) await forgetMark(kind, exec);
+/**
+ * The poolers stay paused until a primary has the virtual IP, and that primary is another one or will not be stopped
+ * any more.
+ */
+export function mustStayPaused(
+  { isOver }: Shutdown,
+  view: View,
+  { before, done }: Pick<CommandProgress, 'before' | 'done'>,
+): boolean {
+  const primary = findPrimaryNode(view);
+  if (primary === undefined || getAttribute(view, primary, 'recovery') !== undefined) return true;
+  if (view.vip !== undefined && view.vip.on !== primary.name) return true;
+  return primary.name === findPrimaryNode(before)?.name && isOver?.(view, done) !== true;
 }
 
 /** Returns a function that prints each advance of a recovery, and gives the time of the last one. */
@@ -78,20 +97,9 @@ function createRecoveryFollower(report: (line: string) => void): (view: View, no
   return (view, nowMs) => {
     if (!hasAdvanced(view.nodes.map((node) => getAttribute(view, node, 'recovery')))) return advancedAt;
     for (const { says } of listRecoveries(view, new Date(timeOfDayMs()))) report(says);
-    return (advancedAt = nowMs);
+    advancedAt = nowMs;
+    return advancedAt;
   };
-}
-
-type AwaitedState = { readonly for: string; readonly at: number };
-
-/**
- * Returns the text of the current `wait` step, and the time at which that text last changed. The text changes while
- * work advances, for example with the copied bytes. So `CommandProgress.quietMs`, the time without progress, counts
- * from the last change.
- */
-function updateAwaitedState(step: CommandStep, before: AwaitedState, now: number): AwaitedState {
-  const waitsFor = step.do === 'wait' ? step.for : '';
-  return waitsFor !== '' && waitsFor === before.for ? before : { for: waitsFor, at: now };
 }
 
 /**
@@ -122,4 +130,25 @@ async function executeRunStep(
     throw new OperationalError(
       `${says}: ${argv[0]} ${failure ?? `ended with ${String(code)}`}: ${stderr.trim()}; run the same command again`,
     );
+}
+
+/** Prints the steps as text, or as one JSON object per line. */
+export function createStepPrinter(json: boolean, output: Output) {
+  const report = createReporter(json, output);
+  let waitingFor = '';
+  return {
+    progress: (says: string): void => report('progress', { says }, says),
+    poolers: (says: string): void => report('poolers', { says }, says),
+    step: (step: CommandStep): void => {
+      if (step.do === 'wait' && step.for === waitingFor) return;
+      waitingFor = step.do === 'wait' ? step.for : '';
+      if (!json && step.do === 'end' && step.code === 1) output.err(`${formatStep(step)}\n`);
+      else report(step.do, { ...step, do: undefined, sets: undefined, reached: undefined }, formatStep(step));
+    },
+  };
+}
+
+function formatStep(step: CommandStep): string {
+  if (step.do === 'wait') return `waiting until ${step.for} (${step.seconds} s at most)`;
+  return step.do === 'run' ? step.says : step.says.join('\n');
 }

@@ -19,10 +19,8 @@ import { findUnfitness } from '../../status/judge/fitness.ts';
 import { deriveRegion, type Region } from '../../status/judge/region.ts';
 import { listRestartObstacles } from '../../status/judge/servers/fitness.ts';
 import { formatRemedy } from '../../status/report/wording.ts';
-import type { CommandPlan, Preparation } from '../region-command.ts';
+import type { Refusal, Shutdown } from '../region-command.ts';
 import { writeAttribute } from './programs.ts';
-
-type Refusal = Extract<CommandPlan, { refused: string }>;
 
 export type PreparationWorld = {
   readonly exec: Exec;
@@ -46,12 +44,12 @@ const moveTest: NodeTest = {
 };
 const restartTest: NodeTest = { topics: [serverTopic], says: 'checks its settings' };
 
-export function refuseUnfitNodes(region: Region, preparation: Preparation): Refusal | undefined {
-  return refuseUnfitCandidates(region, preparation.candidates ?? []) ?? refuseHarmfulRestart(region, preparation);
+export function refuseUnfitNodes(region: Region, shutdown: Shutdown): Refusal | undefined {
+  return refuseUnfitCandidates(region, shutdown.candidates ?? []) ?? refuseHarmfulRestart(region, shutdown);
 }
 
 /** A primary that would not start again is a reason to switch over, so only deafness speaks against a switchover. */
-function refuseHarmfulRestart(region: Region, { restarted, successor }: Preparation): Refusal | undefined {
+function refuseHarmfulRestart(region: Region, { restarted, successor }: Shutdown): Refusal | undefined {
   const member = restarted && region.members.find(({ name }) => isSameNode(name, restarted.name));
   const obstacles = listRestartObstacles(region, member);
   const obstacle = obstacles.find(({ afterRestart }) => successor === undefined || afterRestart === 'deaf');
@@ -76,12 +74,8 @@ function refuseUnfitCandidates(region: Region, candidates: readonly NodeView[]):
 }
 
 /** Lets the nodes measure again, and then judges them. The candidates are compared with the primary. */
-export async function testNodes(
-  preparation: Preparation,
-  view: View,
-  world: PreparationWorld,
-): Promise<Refusal | undefined> {
-  const { candidates = [], restarted } = preparation;
+export async function testNodes(shutdown: Shutdown, view: View, world: PreparationWorld): Promise<Refusal | undefined> {
+  const { candidates = [], restarted } = shutdown;
   const nodes = [...candidates, restarted ?? findPrimaryNode(view) ?? []].flat();
   const before = await readMeasurements(world.exec);
   // The watchers that state the age of a measurement also take requests.
@@ -97,7 +91,7 @@ export async function testNodes(
     if ('unknown' in reading)
       world.report(`whether ${node.name} can serve the application is unknown: ${reading.unknown}`);
   }
-  return refuseUnfitNodes(deriveRegion(present, { ...facts, measurements }), preparation);
+  return refuseUnfitNodes(deriveRegion(present, { ...facts, measurements }), shutdown);
 }
 
 async function measureAgain(

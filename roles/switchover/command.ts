@@ -2,7 +2,7 @@
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
-import { calculateConstraintExpiry, performRegionCommand, type RegionCommandOptions } from '../change/perform.ts';
+import { performRegionCommand, type RegionCommandOptions } from '../change/perform.ts';
 import { findShutdownBlockers } from './shutdown-blockers.ts';
 import { createSwitchoverCommand } from './switchover.ts';
 
@@ -11,10 +11,13 @@ type SwitchoverOptions = RegionCommandOptions & {
   readonly force?: boolean | undefined;
 };
 
-export function switchoverCommand({ to, force, ...options }: SwitchoverOptions, terminal: Terminal): Promise<number> {
+export function switchoverCommand(
+  { to, force = false, ...options }: SwitchoverOptions,
+  terminal: Terminal,
+): Promise<number> {
   const create = async (view: View, exec: Exec) => {
-    const blockers = force === true ? undefined : await findShutdownBlockers(view, exec);
-    return createSwitchoverCommand(to, calculateConstraintExpiry(), blockers);
+    const blockers = force ? [] : await findShutdownBlockers(view, exec);
+    return createSwitchoverCommand({ to, force, blockers });
   };
   return performRegionCommand(create, options, terminal);
 }

@@ -12,6 +12,7 @@ import type { TransactionOptions } from '../../lib/postgres/transactions/long.ts
 import { formatLocalTime } from '../../status/judge/cluster/pause-text.ts';
 import { findSwitchoverTarget } from './switchover.ts';
 import {
+  buildRunStep,
   endCommand,
   buildRefusal,
   refuseUnknownNode,
@@ -41,7 +42,6 @@ type WantedSwitchover = ScheduledSwitchover & TransactionOptions & { readonly ac
 export function scheduleSwitchover(wanted: WantedSwitchover, program: string, obstacle?: string): RegionCommand {
   return {
     plan: (view) => planSchedule(view, wanted, obstacle),
-    movesPrimary: () => true,
     next: (view, progress) => nextScheduleStep(view, progress, { wanted, program }),
   };
 }
@@ -58,22 +58,18 @@ function planSchedule(
     return to === undefined ? buildRefusal('there is not exactly one standby', todo) : refuseUnknownNode(view, to);
   if (target === findPrimaryNode(view)) return buildRefusal(`${target.name} is the primary already`, todo);
   const former = findPendingSwitchover(view);
-  return {
-    plan: [
-      ...(former === undefined
-        ? []
-        : [`the switchover that is scheduled for ${formatLocalTime(former.at)} is cancelled`]),
-      `${node} begins a switchover at ${formatLocalTime(at)}, to ${target.name}, and must be online at that time`,
-      'if the region is not healthy at that time, nothing is changed, and cfha status shows the reason',
-      ...(limit === undefined
-        ? []
-        : [`open transactions then get up to ${limit} s to end; if one remains, nothing is changed`]),
-      ...(obstacle === undefined
-        ? []
-        : [`AT PRESENT IT WOULD BE CANCELLED: ${obstacle}. See cfha status for the remedy`]),
-    ],
-    wait: 'about two seconds at that time, and must reconnect',
-  };
+  const plan: string[] = [];
+  if (former !== undefined)
+    plan.push(`the switchover that is scheduled for ${formatLocalTime(former.at)} is cancelled`);
+  plan.push(
+    `${node} begins a switchover at ${formatLocalTime(at)}, to ${target.name}, and must be online at that time`,
+    'if the region is not healthy at that time, nothing is changed, and cfha status shows the reason',
+  );
+  if (limit !== undefined)
+    plan.push(`open transactions then get up to ${limit} s to end; if one remains, nothing is changed`);
+  if (obstacle !== undefined)
+    plan.push(`AT PRESENT IT WOULD BE CANCELLED: ${obstacle}. See cfha status for the remedy`);
+  return { plan, wait: 'about two seconds at that time, and must reconnect', replacesPrimary: true };
 }
 
 type ScheduleRequest = { readonly wanted: WantedSwitchover; readonly program: string };
@@ -81,7 +77,7 @@ type ScheduleRequest = { readonly wanted: WantedSwitchover; readonly program: st
 function nextScheduleStep(
   view: View,
   { before, done, nowMs, stopping }: CommandProgress,
-  { wanted: { waitForTransactions, acceptLoss, ...wanted }, program }: ScheduleRequest,
+  { wanted, program }: ScheduleRequest,
 ): CommandStep {
   if (done.includes('record'))
     return endCommand(
@@ -92,30 +88,16 @@ function nextScheduleStep(
   if (done.length === 0 && nowMs > wanted.at - minLeadTimeMs)
     return endCommand(1, 'the time has passed, or is too close; nothing was changed');
   if (before.schedule !== undefined && !done.includes('delete')) return deleteScheduleStep;
-  return done.includes('timer')
-    ? {
-        do: 'run',
-        mark: 'record',
-        says: 'record the schedule',
-        argv: recordScheduleArgv({ ...wanted, to: getNodeName(findSwitchoverTarget(before, wanted.to)) }),
-      }
-    : {
-        do: 'run',
-        mark: 'timer',
-        says: `create ${timerName}`,
-        ...buildCallCommand(
-          installUnitsCall,
-          buildTimerUnits(view.resource, { ...wanted, waitForTransactions, acceptLoss }, program),
-        ),
-      };
+  if (!done.includes('timer')) {
+    const call = buildCallCommand(installUnitsCall, buildTimerUnits(view.resource, wanted, program));
+    return { do: 'run', mark: 'timer', says: `create ${timerName}`, ...call };
+  }
+  const { at, by, node, result } = wanted;
+  const to = getNodeName(findSwitchoverTarget(before, wanted.to));
+  return buildRunStep('record', 'record the schedule', recordScheduleArgv({ at, to, by, node, result }));
 }
 
-const deleteScheduleStep: CommandStep = {
-  do: 'run',
-  mark: 'delete',
-  says: 'delete the present schedule',
-  argv: deleteScheduleArgv,
-};
+const deleteScheduleStep = buildRunStep('delete', 'delete the present schedule', deleteScheduleArgv);
 
 /**
  * Returns the command that deletes the scheduled switchover from the CIB. The systemd timer still fires, but its
@@ -173,17 +155,9 @@ function buildTimerUnits(
   { at, waitForTransactions: limit, acceptLoss }: WantedSwitchover,
   program: string,
 ): UnitInstallation {
-  const waiting = limit === undefined ? [] : [`--wait-for-transactions=${limit}`];
-  const argv = [
-    program,
-    'switchover',
-    '--resource',
-    resource,
-    '--scheduled',
-    String(at),
-    ...waiting,
-    ...(acceptLoss === true ? ['--accept-loss'] : []),
-  ];
+  const argv = [program, 'switchover', '--resource', resource, '--scheduled', String(at)];
+  if (limit !== undefined) argv.push(`--wait-for-transactions=${limit}`);
+  if (acceptLoss === true) argv.push('--accept-loss');
   const service = formatUnit({
     Unit: { Description: 'A scheduled switchover of PostgreSQL', After: 'pacemaker.service' },
     Service: { Type: 'oneshot', ExecStart: argv },

@@ -17,6 +17,8 @@ import { findDueSchedule, removeTimerArgv } from './schedule.ts';
 import { readRegionStatus } from '../../status/read.ts';
 import type { RegionStatus } from '../../status/report/region-status.ts';
 
+type Consents = Pick<RegionCommandOptions, 'waitForTransactions' | 'acceptLoss'>;
+
 /** A switchover is cancelled if its start would be delayed by more than this time. */
 const maxStartDelayMs = 300_000;
 
@@ -25,11 +27,7 @@ const maxStartDelayMs = 300_000;
  * the switchover was cancelled or moved to another time, nothing is done, and 0 is returned.
  */
 export function runScheduledSwitchover(
-  {
-    resource,
-    waitForTransactions,
-    acceptLoss,
-  }: Pick<RegionCommandOptions, 'resource' | 'waitForTransactions' | 'acceptLoss'>,
+  { resource, waitForTransactions, acceptLoss }: Pick<RegionCommandOptions, 'resource'> & Consents,
   at: number,
   terminal: Terminal,
 ): Promise<number> {
@@ -90,11 +88,7 @@ export function findReasonToCancelSwitchover({ code, judgement }: RegionStatus):
   return (code === 4 ? notWritable : objections[0])?.says;
 }
 
-type SwitchoverContext = Pick<RegionCommandOptions, 'waitForTransactions' | 'acceptLoss'> & {
-  readonly view: View;
-  readonly exec: Exec;
-  readonly terminal: Terminal;
-};
+type SwitchoverContext = Consents & { readonly view: View; readonly exec: Exec; readonly terminal: Terminal };
 type SwitchoverResult = { readonly code: number; readonly result: string };
 
 async function attemptSwitchover(

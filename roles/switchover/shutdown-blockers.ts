@@ -5,7 +5,7 @@ import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import { parseJson } from '../../lib/json.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { queryLocalServer } from '../../status/collect/server/local-query.ts';
-import { buildRefusal, type CommandPlan } from '../region-command.ts';
+import { buildRefusal, type Refusal } from '../region-command.ts';
 
 // The query works with PostgreSQL 12 and later. The query lists each WAL receiver that has not replied for 30 s. For a
 // receiver that has not confirmed all sent WAL, the limit is 12 s: pg_receivewal reports every 10 s. The shutdown does
@@ -60,7 +60,7 @@ export async function findShutdownBlockers(view: View, exec: Exec): Promise<read
   return parseShutdownBlockers(await queryLocalServer(shutdownBlockersSql, view, exec), listKnownReceivers(view));
 }
 
-export function refuseBlockedShutdown(blockers: readonly string[]): CommandPlan | undefined {
+export function refuseBlockedShutdown(blockers: readonly string[]): Refusal | undefined {
   if (blockers.length === 0) return undefined;
   return buildRefusal(
     `something would delay the shutdown of the primary: ${blockers.join('; ')}`,

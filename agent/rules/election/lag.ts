@@ -81,10 +81,21 @@ function hasWalOfLastPrimary(answer: ServerStatus, snapshot: Snapshot, call: Age
   });
 }
 
+/** Returns which part of the former primary's WAL this standby is known to have. */
+export function classifyHolding(
+  answer: ServerStatus,
+  snapshot: Snapshot,
+  call: AgentCall,
+): 'all' | 'synchronous' | 'unknown' {
+  if (hasWalOfLastPrimary(answer, snapshot, call)) return 'all';
+  return needsRecordProof(call) && readAcceptedLoss(snapshot, call) < 0 ? 'synchronous' : 'unknown';
+}
+
 /** Returns what a promotion of this standby may lose, as text for the log. */
 export function describePossibleLoss(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): string {
-  if (hasWalOfLastPrimary(answer, snapshot, call)) return 'with everything that its primary wrote before it shut down';
-  if (needsRecordProof(call) && readAcceptedLoss(snapshot, call) < 0) return 'with every commit that was acknowledged';
+  const holds = classifyHolding(answer, snapshot, call);
+  if (holds === 'all') return 'with everything that its primary wrote before it shut down';
+  if (holds === 'synchronous') return 'with every commit that was acknowledged';
   const bytes = calculatePossibleLoss(answer, snapshot, call);
   return bytes === undefined
     ? 'the loss is unknown, because the position of the former primary is not recorded (maximum_lag_on_failover)'

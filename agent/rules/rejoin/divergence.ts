@@ -1,5 +1,6 @@
 // Decides whether the primary has all WAL of this node, by a comparison of both timeline histories. Pure.
 // docs/decisions/0007.
+import type { LoggedValues } from '../../../meta/logged-values.ts';
 import {
   compareTimelineHistories,
   buildSegmentName,
@@ -246,17 +247,18 @@ export function formatEvidenceAttribute(evidence: DivergenceEvidence): string | 
   }
 }
 
-/**
- * The first words of `describeEvidence` for the verdict that the primary has all WAL of this node. `cfha history` looks
- * for this text.
- */
-export const sameHistoryPrefix = 'the WAL here ends at ';
+/** Returns the result of the comparison for the history. */
+export function measureLoss(evidence: DivergenceEvidence | undefined): LoggedValues {
+  if (evidence?.verdict === 'same history') return { lostBytes: 0 };
+  const isKnown = evidence?.verdict === 'diverged' && evidence.forkUnknown === undefined;
+  return { lostBytes: isKnown ? Number(evidence.bytes) : null };
+}
 
 /** Returns the result of the comparison as one line, for the log. */
 export function describeEvidence(evidence: DivergenceEvidence): string {
   switch (evidence.verdict) {
     case 'same history':
-      return `${sameHistoryPrefix}${evidence.end} on timeline ${evidence.timeline}, and the primary (${evidence.primary}) has all of it${evidence.bytes ? ', byte for byte' : ''}`;
+      return `the WAL here ends at ${evidence.end} on timeline ${evidence.timeline}, and the primary (${evidence.primary}) has all of it${evidence.bytes ? ', byte for byte' : ''}`;
     case 'diverged':
       return `${describeLocalOnlyWal(evidence)}; the primary is on ${evidence.primary}`;
     case 'foreign system':

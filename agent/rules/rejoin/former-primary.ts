@@ -8,7 +8,7 @@ import { type Snapshot } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
 import { setOwnAttribute } from '../attributes.ts';
 import { hasRogueData, recordStartedPromotionTimeline } from '../election/timeline-record.ts';
-import { describeEvidence, formatEvidenceAttribute, type DivergenceEvidence } from './divergence.ts';
+import { measureLoss, describeEvidence, formatEvidenceAttribute, type DivergenceEvidence } from './divergence.ts';
 import { awaitPrimaryAnswer, delaysPrimaryRecovery } from './lost-primary.ts';
 
 const removeLockStep: Step = { do: 'remove file', file: 'PGSQL.lock' };
@@ -27,7 +27,7 @@ export function startFormerPrimary(
     // If this node's last promotion is missing in the attribute `timeline`, that attribute is written first. The next
     // step removes PGSQL.lock, which may be the only other trace of that promotion.
     ...lookAgainAfter(...before, ...recordStartedPromotionTimeline({ snapshot, call }), removeLockStep, ...start),
-    because: { code: 'UNLOCKED', evidence: describeEvidence(evidence) },
+    because: { code: 'UNLOCKED', evidence: describeEvidence(evidence), values: measureLoss(evidence) },
   };
   const record = setOwnAttribute(snapshot, call, { key: 'evidence', value: formatEvidenceAttribute(evidence) });
   const uncompared = isolateRogue([...before, ...start], { snapshot, call }) ?? unlocked;

@@ -10,6 +10,7 @@ import { setOwnAttribute, readAttribute } from '../attributes.ts';
 import { hasRogueData } from '../election/timeline-record.ts';
 import { mustAwaitPrimary } from '../recovery/recovering-peer.ts';
 import {
+  measureLoss,
   describeEvidence,
   buildPreservedWalName,
   describeLocalOnlyWal,
@@ -167,13 +168,21 @@ function resolveDivergence(evidence: DivergedEvidence, { snapshot, call }: RuleA
     const { bytes, fork, end, primary } = evidence;
     return refuseStart(
       evidence,
-      { code: 'DIVERGED', only: describeLocalOnlyWal(evidence), bytes, fork, end, primary },
+      {
+        code: 'DIVERGED',
+        only: describeLocalOnlyWal(evidence),
+        bytes,
+        fork,
+        end,
+        primary,
+        values: measureLoss(evidence),
+      },
       { snapshot, call },
     );
   }
   const preserveSteps: readonly Step[] =
     snapshot.preservedWal?.complete === true ? [] : [buildPreserveStep(evidence, 'clone')];
-  return cloneNode(preserveSteps, describeEvidence(evidence), { snapshot, call });
+  return cloneNode(preserveSteps, describeEvidence(evidence), { snapshot, call }, evidence);
 }
 
 /**
@@ -207,6 +216,7 @@ function decideRewindPreparation(evidence: DivergedEvidence, { snapshot, call }:
     only: describeLocalOnlyWal(evidence),
     primary: evidence.primary,
     folder: name,
+    values: measureLoss(evidence),
   };
   const isPreserved =
     preservedWal?.complete === true && preservedWal.noRewind === undefined && evidence.crashed !== true;
@@ -302,7 +312,12 @@ function refuseRepeatedBackup({ snapshot, call }: RuleArguments): Decision | und
  * Returns the decision to replace the data by a base backup, or to refuse the start if no backup can be taken.
  * `preserveSteps`: the steps that save diverged WAL first. `why`: why the backup is needed, for the log.
  */
-function cloneNode(preserveSteps: readonly Step[], why: string, { snapshot, call }: RuleArguments): Decision {
+function cloneNode(
+  preserveSteps: readonly Step[],
+  why: string,
+  { snapshot, call }: RuleArguments,
+  diverged?: DivergedEvidence,
+): Decision {
   const again = refuseRepeatedBackup({ snapshot, call });
   if (again !== undefined) return again;
   const source = getBaseBackupFacts(snapshot);
@@ -317,7 +332,7 @@ function cloneNode(preserveSteps: readonly Step[], why: string, { snapshot, call
       ...replaceDataSteps,
       ...setOwnAttribute(snapshot, call, { key: 'rejoinConsent', value: undefined }),
     ),
-    because: { code: 'CLONING', why },
+    because: { code: 'CLONING', why, values: measureLoss(diverged) },
   };
 }
 

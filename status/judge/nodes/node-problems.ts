@@ -107,7 +107,8 @@ function describeStartRefusal(view: View, node: NodeView, reason: ExitReason | u
 }
 
 function describeDivergence(view: View, node: NodeView): string | undefined {
-  return describeDivergedWal(view, node)[0] ?? getAttribute(view, node, 'evidence');
+  const lost = describeDivergedWal(view, node);
+  return lost === undefined ? getAttribute(view, node, 'evidence') : `lost: ${lost}`;
 }
 
 /** Turns the name of a Pacemaker operation into `started`, `stopped`, `promoted` or `demoted`. */

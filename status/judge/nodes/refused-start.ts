@@ -19,17 +19,13 @@ export function readRecordedDivergence(view: View, node: NodeView | undefined): 
   return { bytes, timeline, from, to, isPointKnown: more !== unknownForkSuffix };
 }
 
-/**
- * Describes the WAL that the node loses when it becomes a standby of the primary; empty if no divergence is recorded.
- */
-export function describeDivergedWal(view: View, node: NodeView | undefined): readonly string[] {
+/** Describes the WAL that the node loses when it becomes a standby; undefined if no divergence is recorded. */
+export function describeDivergedWal(view: View, node: NodeView | undefined): string | undefined {
   const found = readRecordedDivergence(view, node);
-  if (found === undefined) return [];
+  if (found === undefined) return undefined;
   const { bytes, timeline, from, to, isPointKnown } = found;
   const what = isPointKnown
     ? `${bytes} bytes of WAL that only ${getNodeName(node)} has (timeline ${timeline}, ${from} to ${to})`
     : `WAL that only ${getNodeName(node)} has, up to ${to} on timeline ${timeline}: its first LSN is unknown, because both nodes wrote on that timeline (an effect of restart_on_promote=true); at most ${bytes} bytes, from ${from}`;
-  return [
-    `lost: ${what}; preserved on that node in ${view.parameters['tmpdir'] ?? 'tmpdir'}/kept, with a list of the transactions`,
-  ];
+  return `${what}; preserved on that node in ${view.parameters['tmpdir'] ?? 'tmpdir'}/kept, with a list of the transactions`;
 }

@@ -54,7 +54,10 @@ const calls: readonly (readonly [string, Changes])[] = [
   ['failover --to db2 --accept-loss all', withoutPrimary(false)],
   ['confirm-off db1', withoutPrimary(true)],
   ['rejoin db2 --clone', stopped()],
-  ['unlock db2 --accept-loss 8', stopped({ attributes: { [attributes.evidence.name('pg')]: 'diverged 8' } })],
+  [
+    'unlock db2 --accept-loss 8',
+    stopped({ attributes: { [attributes.evidence.name('pg')]: 'diverged 8 1 0/3000100 0/3000108' } }),
+  ],
   ['cleanup', stopped({ failures: 1 })],
   ['standby db1', {}],
   ['unstandby db2', stopped({ standby: true })],

@@ -19,7 +19,8 @@ const of = (
 const request: LoggedEvent = {
   kind: 'requested',
   by: 'anna on db2',
-  plan: 'db2 is promoted when it has all WAL',
+  promotes: 'db2',
+  isReturn: false,
   atMs: 8_900_000,
 };
 
@@ -49,7 +50,7 @@ const findLastEntry = (...signs: readonly LoggedEvent[]) =>
   findHistoryEntries([of('promoted', 0), ...signs, of('promoted', 9000, 'db2')]).findLast(({ from }) => from === 'db1');
 
 it('a pause is no request for a promotion', () => {
-  const pause = { ...request, plan: 'Pacemaker ignores failures, and no standby is promoted' };
+  const pause = { ...request, promotes: false };
   expect(findLastEntry(pause, of('in standby', 8990))).toMatchObject({
     by: 'unknown',
     cause: 'db1 was put into standby',
@@ -98,7 +99,8 @@ it.each([
   ['db2', 2],
   ['db1', 1],
 ])('two clones of db2 for one reason, between which %s has streamed, are %d entries', (streaming, count) => {
-  const clone = (atMs: number) => ({ kind: 'message', node: 'db2', code: 'CLONING', text: 'no data', atMs }) as const;
+  const clone = (atMs: number) =>
+    ({ kind: 'message', node: 'db2', code: 'CLONING', text: 'no data', values: {}, atMs }) as const;
   const text = `Setting postgresql-status[${streaming}]: HS:alone -> HS:async`;
   const line = { atMs: 20_000, program: 'pacemaker-attrd', node: 'db1', text };
   const signs = parseLoggedEvents([line], { resource: 'postgresql', vip: undefined }, [clone(0), clone(40_000)]);
@@ -115,27 +117,34 @@ it('a shutdown of the region and the start of the other node is no switchover', 
 });
 
 it.each([
-  [request.plan, 'db2'],
-  ['a standby becomes the primary with all WAL of db1', 'a standby'],
-])('the cause is the request, not the step "%s"', (plan, next) =>
-  expect(findLastEntry({ ...request, plan }, of('demoted', 8990))?.cause).toBe(
+  ['db2', 'db2'],
+  [true, 'a standby'],
+])('the cause is the request that promotes %s', (promotes, next) =>
+  expect(findLastEntry({ ...request, promotes }, of('demoted', 8990))?.cause).toBe(
     `an administrator requested the promotion of ${next}`,
   ),
 );
 
 it.each([
   [
-    'with every commit that was acknowledged',
+    'synchronous',
     '144 bytes of WAL that only db1 had; not acknowledged to a client, unless synchronous_commit was off or local',
   ],
-  ['the loss is unknown', '144 bytes of WAL that only db1 had'],
-])('the loss of a promotion "%s" is: %s', (text, says) => {
-  const promoting = { kind: 'message', node: 'db2', code: 'PROMOTING', text, atMs: 8_999_000 } as const;
+  ['unknown', '144 bytes of WAL that only db1 had'],
+] as const)('the loss of a promotion that holds %s WAL is: %s', (holds, says) => {
+  const promoting = {
+    kind: 'message',
+    node: 'db2',
+    code: 'PROMOTING',
+    text: '',
+    values: { holds },
+    atMs: 8_999_000,
+  } as const;
   const rewinding = {
     ...promoting,
     node: 'db1',
     code: 'REWINDING',
-    text: '144 bytes of WAL exist only here',
+    values: { lostBytes: 144 },
     atMs: 9_100_000,
   };
   expect(findLastEntry(of('lost', 8990), promoting, rewinding)?.loss).toEqual({ bytes: 144, says });

@@ -7,7 +7,7 @@ it.each([
   ['db1', 600, 'decide'],
   ['db2', 2, 'decide'],
 ])('if db2 lacks WAL, and %s is promoted %d s later, the history says "%s"', (node, seconds, cause) => {
-  const refusal = { kind: 'message', node: 'db2', code: 'INCOMPLETE', text: 'decide', atMs: 0 } as const;
+  const refusal = { kind: 'message', node: 'db2', code: 'INCOMPLETE', text: 'decide', values: {}, atMs: 0 } as const;
   const entries = findMessageEntries([refusal, { kind: 'promoted', node, atMs: seconds * 1000 }]);
   for (const format of [formatHistory, formatHistoryJson]) expect(format(entries)).toContain(cause);
   // The explanation is about a region without a primary.

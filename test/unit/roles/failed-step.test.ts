@@ -13,7 +13,7 @@ const region = aView({ parameters: { rep_mode: 'async' } });
 const stopped = standby('db2', { role: undefined, attributes: {} });
 const failed = { ...stopped, failures: Infinity, failedAt: 200, reason: '[SERVER_DIED] no huge pages' };
 const failedEarlier = withNode(region, { ...failed, failedAt: 100 });
-const rejoin = rejoinNode({ name: 'db2', way: 'clone', until: new Date() });
+const rejoin = rejoinNode({ name: 'db2', way: 'clone' });
 
 it.each<[string, RegionCommand, View, readonly string[]]>([
   ['restart', restartPostgres('db2', 7), region, ['request']],

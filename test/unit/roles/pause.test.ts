@@ -269,7 +269,9 @@ describe('a paused region', () => {
   });
 
   it('refuses a switchover', () => {
-    expect(createSwitchoverCommand(undefined, new Date(0)).plan(paused)).toMatchObject({ todo: 'cfha resume' });
+    expect(createSwitchoverCommand({ to: undefined, force: true, blockers: [] }).plan(paused)).toMatchObject({
+      todo: 'cfha resume',
+    });
   });
 });
 

@@ -1,11 +1,11 @@
 import { expect, it } from '@jest/globals';
 import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
-import { mustStayPaused } from '../../../roles/change/perform.ts';
-import type { CommandProgress, RegionCommand } from '../../../roles/region-command.ts';
+import { mustStayPaused } from '../../../roles/change/step-loop.ts';
+import type { RegionCommand } from '../../../roles/region-command.ts';
 import { restartPostgres } from '../../../roles/restart.ts';
 import { putIntoStandby } from '../../../roles/standby.ts';
 import { createSwitchoverCommand } from '../../../roles/switchover/switchover.ts';
-import { aView, primary, standby, withNode } from './pretend-view.ts';
+import { planShutdown, aView, primary, standby, withNode } from './pretend-view.ts';
 
 const before = aView({ vip: undefined });
 const restarted = (value: string) =>
@@ -13,15 +13,15 @@ const restarted = (value: string) =>
 const demoted = { ...before, nodes: [standby('db1'), standby('db2')] };
 const moved = { ...before, nodes: [standby('db1'), primary('db2')] };
 const commands: [string, RegionCommand][] = [
-  ['switchover', createSwitchoverCommand('db2', new Date(0))],
+  ['switchover', createSwitchoverCommand({ to: 'db2', force: true, blockers: [] })],
   ['restart', restartPostgres('db1', 7)],
   ['standby', putIntoStandby('db1')],
 ];
 const isPaused = (command: RegionCommand, view: View): boolean =>
-  mustStayPaused(command, view, { before, done: [] } as unknown as CommandProgress);
+  mustStayPaused(planShutdown(command, before), view, { before, done: [] });
 
 it.each(commands)('keeps the poolers paused during a %s until another primary serves', (_, command) => {
-  expect(command.stopsPrimary?.(before)).toBe(true);
+  expect(planShutdown(command, before).isOfPrimary).toBe(true);
   expect([before, demoted, moved].map((view) => isPaused(command, view))).toEqual([true, true, false]);
 });
 

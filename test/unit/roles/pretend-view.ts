@@ -1,5 +1,6 @@
 // Regions as data, and a simulated cluster that executes the commands of a verb.
 import {
+  type Shutdown,
   selectNextStep,
   type CommandStep,
   type CommandProgress,
@@ -73,6 +74,13 @@ function anUnprovedView(changes: Partial<View>): View {
   };
 }
 
+/** Returns the shutdown that a command plans in a region that replicates. */
+export function planShutdown(command: RegionCommand, view: View): Shutdown {
+  const plan = command.plan({ ...view, parameters: { rep_mode: 'async', ...view.parameters } });
+  if (!('plan' in plan) || plan.shutdown === undefined) throw new Error(`no shutdown in ${JSON.stringify(plan)}`);
+  return plan.shutdown;
+}
+
 /** Plays a verb: `act` is the cluster's reaction to a command, `time` its progress during a wait. */
 export function play(
   verb: RegionCommand,
@@ -89,7 +97,7 @@ export function play(
     nowMs: 1_700_000_000_000,
     stopping: false,
   };
-  let news = '';
+  let news: string | undefined;
   for (let turn = 0; turn < 1000; turn++) {
     const move = selectNextStep(verb, view, { ...progress, stopping: turn >= stopAfter });
     if (move.do === 'end') return { marks, end: move };
@@ -99,8 +107,8 @@ export function play(
       progress = { ...progress, done: [...progress.done, move.mark], sinceMs: 0, quietMs: 0 };
     } else {
       view = time(view);
-      const quietMs = move.for === news ? progress.quietMs + 1000 : 0;
-      news = move.for;
+      const quietMs = move.reached === news ? progress.quietMs + 1000 : 0;
+      news = move.reached;
       progress = { ...progress, sinceMs: progress.sinceMs + 1000, quietMs, nowMs: progress.nowMs + 1000 };
     }
   }

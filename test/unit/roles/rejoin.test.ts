@@ -4,8 +4,7 @@ import { listRejoins, formatRejoinProgress } from '../../../status/facts/rejoin-
 import { unlockNode } from '../../../roles/unlock.ts';
 import { aNodeView, aView, play, primary, standby, withNode } from './pretend-view.ts';
 
-const until = new Date('2026-11-25T06:18:27Z');
-const verb = (way?: 'rewind' | 'clone') => rejoinNode({ name: 'db2', way, until });
+const verb = (way?: 'rewind' | 'clone') => rejoinNode({ name: 'db2', way });
 const evidence = 'diverged 1024 1 0/3000000 0/3000400';
 const refusedNode = aNodeView('db2', { role: undefined, failures: Infinity, attributes: { 'pg-evidence': evidence } });
 const locked = aView({ nodes: [primary('db1'), refusedNode] });
@@ -39,8 +38,8 @@ describe('the progress of a rejoin', () => {
 
 describe('cfha rejoin', () => {
   it.each([
-    ['an unknown node', rejoinNode({ name: 'db9', way: undefined, until }), aView()],
-    ['the primary', rejoinNode({ name: 'db1', way: 'clone', until }), aView()],
+    ['an unknown node', rejoinNode({ name: 'db9', way: undefined }), aView()],
+    ['the primary', rejoinNode({ name: 'db1', way: 'clone' }), aView()],
     ['without a primary', verb(), aView({ nodes: [standby('db1'), refusedNode] })],
     ['a node that is offline', verb(), withNode(aView(), aNodeView('db2', { online: false, role: undefined }))],
     ['a node in standby', verb(), withNode(aView(), aNodeView('db2', { standby: true, role: undefined }))],
@@ -122,7 +121,7 @@ describe('cfha rejoin', () => {
     expect(verb('clone').next(replaying, { ...progress, replayed: '0/2', quietMs: 1e6 })).toMatchObject({
       mark: 'forget',
     });
-    expect(verb('clone').awaitsStandby).toBe('db2');
+    expect(verb('clone').plan(aView())).toMatchObject({ awaitsStandby: 'db2' });
   });
 
   it.each([
@@ -158,7 +157,7 @@ describe('cfha rejoin', () => {
   it('lets its constraint end by itself', () => {
     const progress = { before: aView(), done: ['word'], sinceMs: 0, quietMs: 0, nowMs: 0, stopping: false };
     const move = verb('clone').next(aView(), progress);
-    expect(move.do === 'run' && move.argv.join(' ')).toContain('end="2026-11-25 06:18:27Z"');
+    expect(move.do === 'run' && move.argv.join(' ')).toContain('end="1970-01-01 00:10:00Z"');
   });
 });
 

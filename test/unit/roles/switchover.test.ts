@@ -4,8 +4,7 @@ import { createSwitchoverCommand } from '../../../roles/switchover/switchover.ts
 import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { aView, play, primary, standby, withNode } from './pretend-view.ts';
 
-const until = new Date('2026-11-25T06:18:27Z');
-const verb = createSwitchoverCommand(undefined, until);
+const verb = createSwitchoverCommand({ to: undefined, force: true, blockers: [] });
 
 const obstacle = 'REPLAY_PAUSED: replay is paused on this standby';
 const hindered = standby('db2', { attributes: { 'pg-data-status': 'STREAMING|ASYNC', 'pg-obstacle': obstacle } });
@@ -27,7 +26,9 @@ describe('cfha switchover, before', () => {
   });
 
   it('has nothing to do for the primary itself', () => {
-    expect(createSwitchoverCommand('db1', until).plan(aView())).toEqual({ nothing: 'db1 is the primary already' });
+    expect(createSwitchoverCommand({ to: 'db1', force: true, blockers: [] }).plan(aView())).toEqual({
+      nothing: 'db1 is the primary already',
+    });
   });
 
   it.each([
@@ -64,7 +65,7 @@ describe('cfha switchover, before', () => {
       const db2 = standby('db2', { attributes: { 'pg-data-status': 'STREAMING|ASYNC', ...attributes } });
       return JSON.stringify(command.plan(aView({ nodes: [db1, db2] })));
     };
-    const careful = createSwitchoverCommand(undefined, until, []);
+    const careful = createSwitchoverCommand({ to: undefined, force: false, blockers: [] });
     expect(plan(careful, { 'pg-synchronised-slots': 'other' })).toMatch(
       /"refused".*db2 cannot get the replication slots feed,/,
     );
@@ -72,7 +73,9 @@ describe('cfha switchover, before', () => {
     expect(plan(careful, { 'pg-wal-sources': 'db1 db2' })).toMatch(
       /feed, other move to the new primary, which restarts/,
     );
-    expect(plan(createSwitchoverCommand(undefined, until), {})).toMatch(/"plan".*feed, other stay behind/);
+    expect(plan(createSwitchoverCommand({ to: undefined, force: true, blockers: [] }), {})).toMatch(
+      /"plan".*feed, other stay behind/,
+    );
     expect(plan(putIntoStandby('db1'), {})).toMatch(/"refused".*db2 cannot get the replication slots/);
   });
 
@@ -127,7 +130,7 @@ describe('cfha switchover', () => {
     const move = verb.next(aView(), { before: aView(), done: [], sinceMs: 0, quietMs: 0, nowMs: 0, stopping: false });
     const xml = move.do === 'run' ? move.argv.join(' ') : '';
     expect(xml).toContain('role="Promoted"');
-    expect(xml).toContain('operation="lt" end="2026-11-25 06:18:27Z"');
+    expect(xml).toContain('operation="lt" end="1970-01-01 00:10:00Z"');
   });
 
   it('calls the role Master for Pacemaker 2.0, which ignores a rule with the role Promoted', () => {
@@ -139,7 +142,7 @@ describe('cfha switchover', () => {
 
 describe('cfha switchover with three nodes', () => {
   const three = aView({ nodes: [primary('db1'), standby('db2'), standby('db3')] });
-  const toThird = createSwitchoverCommand('db3', until);
+  const toThird = createSwitchoverCommand({ to: 'db3', force: true, blockers: [] });
 
   it('permits only the named node for 30 s, so that a third one can take over if that node or cfha dies', () => {
     const progress = { before: three, done: ['begin'], sinceMs: 0, quietMs: 0, nowMs: 0, stopping: false };

@@ -9,11 +9,7 @@ import { writeAttributeArgv } from '../../../lib/pacemaker/attributes.ts';
 import { findNode, getNodeName, isPrimary, type View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { readPreference, returnCaller } from '../../../lib/pacemaker/placement/preference.ts';
 import { returnResultFile } from '../../../meta/watcher.ts';
-import {
-  calculateConstraintExpiry,
-  performRegionCommand,
-  type RegionCommandOptions,
-} from '../../../roles/change/perform.ts';
+import { performRegionCommand, type RegionCommandOptions } from '../../../roles/change/perform.ts';
 import { readMeasurements } from '../../../status/collect/measurements.ts';
 import { buildRefusal, buildRunStep, type RegionCommand } from '../../../roles/region-command.ts';
 import { countReturns, returnCountAttribute } from '../../../status/facts/topics/placement.ts';
@@ -21,7 +17,7 @@ import { readRegionStatus } from '../../../status/read.ts';
 import { findShutdownBlockers } from '../../../roles/switchover/shutdown-blockers.ts';
 import { captureLastMessage } from '../../../roles/switchover/scheduled-run.ts';
 import { createSwitchoverCommand } from '../../../roles/switchover/switchover.ts';
-import { findUnloggedLoss } from '../../../roles/switchover/unlogged-query.ts';
+import { findUnloggedLoss } from '../../../roles/change/primary-queries.ts';
 import { createRegionReader } from '../../region.ts';
 import { findReturnObstacle } from './return-rules.ts';
 
@@ -48,22 +44,19 @@ async function findDoubt(switchover: RegionCommand, view: View, exec: Exec): Pro
   const { notWritable, write, problems } = await readRegionStatus(view.resource, exec);
   if (notWritable !== undefined) return `Writable: ${write}`;
   if (problems[0] !== undefined) return `Failover works: ${problems[0].says}`;
-  const loss = await findUnloggedLoss(switchover, () => Promise.resolve(view), exec);
+  if (!('plan' in switchover.plan(view))) return undefined;
+  const loss = await findUnloggedLoss(view, exec);
   return loss.length === 0 ? undefined : 'a switchover may empty unlogged tables';
 }
 
 async function createReturnCommand(first: View, exec: Exec): Promise<RegionCommand> {
   const preference = readPreference(first.meta);
   if (preference === undefined) throw new OperationalError('the region has no preferred primary');
-  const switchover = createSwitchoverCommand(
-    preference.node,
-    calculateConstraintExpiry(),
-    await findShutdownBlockers(first, exec),
-  );
+  const blockers = await findShutdownBlockers(first, exec);
+  const switchover = createSwitchoverCommand({ to: preference.node, force: false, blockers });
   const doubt = await findDoubt(switchover, first, exec);
   const measurements = await readMeasurements(exec);
   return {
-    ...switchover,
     // The plan is made again after the checkpoint, by when the window may have closed.
     plan: (view) => {
       const obstacle = findReturnObstacle({ view, preference, measurements, nowMs: timeOfDayMs() }) ?? doubt;

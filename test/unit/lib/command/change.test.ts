@@ -80,7 +80,7 @@ describe('performChange', () => {
     expect(await perform([stop, stop], call)).toMatchObject({
       code,
       out: '1. db2 stops\nClients wait: no\n',
-      journal: code === ran ? ['confirmed by root on db1: db2 stops'] : [],
+      journal: code === ran ? ['confirmed by root on db1: db2 stops {"promotes":false}'] : [],
     });
   });
 

@@ -20,7 +20,7 @@ const known: Readonly<Record<string, string>> = {
   'bootstrap/source/copy/source-problem.ts': 'a role of another region’s server, which may not choose them',
   'bootstrap/source/look/answers.ts': 'PostgreSQL 9.2 lacks some of them, and they would hide the server’s own',
   'verify/static/readers/logins.ts': 'a replication login, which runs no SQL',
-  'roles/switchover/unlogged-query.ts': 'the service file of withPrimaryClient has them',
+  'roles/change/primary-queries.ts': 'the service file of withPrimaryClient has them',
 };
 
 it('every psql has our settings', () => {

@@ -103,7 +103,7 @@ const plans: Readonly<Record<string, (name: string) => unknown>> = {
   restart: (name) => restartPostgres(name, 1).plan(view),
   standby: (name) => putIntoStandby(name).plan(view),
   unstandby: (name) => endStandby(name).plan(stopServer(name)),
-  switchover: (name) => createSwitchoverCommand(name, facts.now).plan(view),
+  switchover: (name) => createSwitchoverCommand({ to: name, force: true, blockers: [] }).plan(view),
   failover: (name) => promoteWithoutPrimary(name, 'all').plan(stopServer('db1')),
   rejoin: (name) => describeRejoinEnd(view, name),
   stop: (name) => describeMissingWal(view, name, 'db1'),

@@ -51,7 +51,9 @@ it('counts no reader as a successor', () => {
 
 it('refuses to promote a reader, and names the last resort', () => {
   const refused = 'db3 is a reader, which is never promoted';
-  expect(createSwitchoverCommand('db3', facts.now).plan(regionWith(reader))).toMatchObject({ refused });
+  expect(createSwitchoverCommand({ to: 'db3', force: true, blockers: [] }).plan(regionWith(reader))).toMatchObject({
+    refused,
+  });
   const alone = aView({ nodes: [reader], meta: { 'cfha-readers': 'db3 db4:60' } });
   expect(promoteWithoutPrimary('db3', 'all').plan(alone)).toMatchObject({
     refused,

@@ -10,7 +10,7 @@ import { formatRemedy } from '../../../../status/report/wording.ts';
 import { findPendingRestarts, findUnfitStandbys } from '../../../../status/judge/servers/fitness.ts';
 import type { ServerFitness } from '../../../../status/facts/topics/server.ts';
 import { judgeRegion } from '../../../../status/report/region-status.ts';
-import { aRegion, aView, primary, standby } from '../../roles/pretend-view.ts';
+import { planShutdown, aRegion, aView, primary, standby } from '../../roles/pretend-view.ts';
 
 describe('a disk', () => {
   const room = {
@@ -148,19 +148,20 @@ describe('a primary whose files no longer have listen_addresses', () => {
 
   it.each([
     ['its restart', restartPostgres('db1', 1), true],
-    ['a switchover', createSwitchoverCommand(undefined, new Date(0), []), true],
+    ['a switchover', createSwitchoverCommand({ to: undefined, force: false, blockers: [] }), true],
     ['the restart of a standby', restartPostgres('db2', 1), false],
   ])('decides on %s', async (_, command, isRefused) => {
-    const refusal = refuseUnfitNodes(await measure({}), command.preparation?.(aView()) ?? {});
+    const refusal = refuseUnfitNodes(await measure({}), planShutdown(command, aView()));
     expect(refusal?.refused.includes('listen_addresses') === true).toBe(isRefused);
   });
 
   it('allows only the switchover if the primary would not start at all', async () => {
     const files = [{ name: null, setting: null, error: 'syntax error', place: 'postgresql.conf line 1' }];
     const region = await measure({ given: ['listen_addresses'], files });
-    const refusals = [restartPostgres('db1', 1), createSwitchoverCommand(undefined, new Date(0), [])].map(
-      (command) => refuseUnfitNodes(region, command.preparation?.(aView()) ?? {})?.refused,
-    );
+    const refusals = [
+      restartPostgres('db1', 1),
+      createSwitchoverCommand({ to: undefined, force: false, blockers: [] }),
+    ].map((command) => refuseUnfitNodes(region, planShutdown(command, aView()))?.refused);
     expect(refusals).toEqual([expect.stringContaining('prevents a start'), undefined]);
   });
 });

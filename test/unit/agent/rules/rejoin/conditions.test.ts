@@ -159,7 +159,11 @@ describe('the data before a start', () => {
         changes: { rewinding: 'x', preservedWal: { complete: true, rewound: false, noRewind } },
         given: { rejoin },
       })?.because;
-    const because = (text: string) => ({ code: 'CLONING', why: `a rewind was started and did not finish: ${text}` });
+    const because = (text: string) => ({
+      code: 'CLONING',
+      why: `a rewind was started and did not finish: ${text}`,
+      values: { lostBytes: null },
+    });
     expect(why('no WAL', 'rewind,clone')).toEqual(because('no WAL'));
     expect(why(undefined, 'clone')).toEqual(because('the parameter rejoin no longer allows a rewind'));
   });

@@ -1,11 +1,11 @@
-// Finds, from any node, the unlogged tables that a change of the primary empties. A standby knows their names, and asks
-// the primary for the sizes of their files.
+// Queries the primary from any node, for the plan of a command that stops or replaces it.
 import type { ActionContext } from '../../agent/context.ts';
 import { readOwnPidFile } from '../../agent/look/files.ts';
 import { buildAgentConnectionTarget } from '../../agent/look/local-connection.ts';
 import { withPrimaryClient } from '../../agent/look/primary-connection.ts';
-import type { Exec } from '../../lib/host/processes/exec.ts';
-import type { View } from '../../lib/pacemaker/cib/region-view.ts';
+import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
+import { findNode, findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import type { ConnectionTarget } from '../../lib/postgres/client/session.ts';
 import {
   describeUnloggedLoss,
   surveyUnloggedTables,
@@ -13,33 +13,34 @@ import {
   type UnloggedTable,
 } from '../../lib/postgres/server/unlogged.ts';
 import { quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
-import { askForValue } from '../../lib/postgres/transactions/open.ts';
+import { type AskPrimary, askForValue } from '../../lib/postgres/transactions/open.ts';
 import { createMonitorContext } from '../../status/collect/server/local-query.ts';
-import type { RegionCommand } from '../region-command.ts';
+import { readPrimaryTarget } from '../../status/collect/commit/on-primary.ts';
 
 const timeoutMs = 10_000;
 
-/** Returns the command with a plan that also has the `lines` of `findUnloggedLoss`. */
-export function warnAboutUnloggedTables(command: RegionCommand, lines: readonly string[]): RegionCommand {
-  return {
-    ...command,
-    plan: (view) => {
-      const plan = command.plan(view);
-      return 'plan' in plan && lines.length > 0 ? { ...plan, plan: [...plan.plan, ...lines], loses: true } : plan;
-    },
-    next: (view, progress) => command.next(view, { ...progress, emptiesUnlogged: lines.length > 0 }),
+/** Another node than the primary logs in as its standby does. */
+export function createPrimaryQuery(view: View, exec: Exec): AskPrimary {
+  let target: ConnectionTarget | undefined;
+  return async (sql) => {
+    target ??= await findPrimaryTarget(view, exec);
+    return askForValue(target, sql);
   };
 }
 
-/** Returns the warnings about unlogged tables; none if the command would not replace a running primary. */
-export async function findUnloggedLoss(
-  command: RegionCommand,
-  read: () => Promise<View>,
-  exec: Exec,
-): Promise<readonly string[]> {
-  if (command.movesPrimary === undefined) return [];
-  const view = await read();
-  if (!command.movesPrimary(view) || !('plan' in command.plan(view))) return [];
+async function findPrimaryTarget(view: View, exec: Exec): Promise<ConnectionTarget> {
+  const context = await createMonitorContext(view, exec);
+  if (context === undefined) throw new OperationalError('this node has no PostgreSQL');
+  return findNode(view, context.call.node) === findPrimaryNode(view)
+    ? buildAgentConnectionTarget(context, readOwnPidFile(context))
+    : readPrimaryTarget(context);
+}
+
+/**
+ * Returns the warnings about the unlogged tables that a change of the primary empties. A standby knows their names, and
+ * asks the primary for the sizes of their files.
+ */
+export async function findUnloggedLoss(view: View, exec: Exec): Promise<readonly string[]> {
   const context = await createMonitorContext(view, exec);
   if (context === undefined) return describeUnloggedLoss({ tables: [], failures: ['this node has no PostgreSQL'] });
   const { tables, failures } = await surveyUnloggedTables(createLocalQuery(context));
