@@ -3,8 +3,8 @@
 import { findPackaging } from '../../../lib/postgres/packagings.ts';
 import type { CibFacts } from '../../../status/facts/cib-facts.ts';
 import { readBindir, readParameter } from '../../../status/facts/cib-queries.ts';
-import { listAutomaticInstallations, listAutomaticRestarts } from '../../../bootstrap/hosts/automatic-updates.ts';
-import { selectStartersForData } from '../../../bootstrap/hosts/postgres-starters.ts';
+import { listAutomaticInstallations, listAutomaticRestarts } from '../../../node/facts/automatic-updates.ts';
+import { selectStartersForData } from '../../../node/facts/starters.ts';
 import {
   passIfEqual,
   passCheck,

@@ -3,10 +3,10 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname } from 'node:path';
-import { selectStartersForData } from '../../../../bootstrap/hosts/postgres-starters.ts';
 import { localExec } from '../../../../lib/host/processes/spawn.ts';
 import {
   findUnitStarters,
+  selectStartersForData,
   listDebianClusters,
   readBootStarters,
   readStarters,

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { listAutomaticInstallations } from '../../../../bootstrap/hosts/automatic-updates.ts';
+import { listAutomaticInstallations } from '../../../../node/facts/automatic-updates.ts';
 import { findPackaging } from '../../../../lib/postgres/packagings.ts';
 
 const [debian, pgdg, appStream] = ['/usr/lib/postgresql/15/bin', '/usr/pgsql-15/bin', '/usr/bin'];
