@@ -7,6 +7,11 @@ import { readValue, type Member, type Servers } from './servers/members.ts';
 /** What a broken condition harms. `upkeep`: nothing yet. */
 export type Effect = 'writing' | 'loss' | 'failover' | 'upkeep';
 
+/** `critical`: a failover would fail or lose data. `warning`: it might. `advice` lets `cfha verify` pass. */
+export const severities = ['critical', 'warning', 'advice'] as const;
+
+export type Severity = (typeof severities)[number];
+
 export type Condition<Facts, Found> = {
   /** Part of the interface: `cfha status --json` and a metric have it. */
   readonly name: string;
@@ -16,6 +21,8 @@ export type Condition<Facts, Found> = {
   /** The measurement on which the condition rests, and who makes it; by default every member that is online. */
   readonly topic?: Topic<unknown>;
   readonly of?: Member['role'];
+  /** Only for a condition that the plain status leaves out. That of the others follows from their findings. */
+  readonly severity?: Severity;
 };
 
 export type Verdict<Found = Problem | Warning> = {
