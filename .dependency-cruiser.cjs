@@ -62,11 +62,11 @@ module.exports = {
       to: { path: '^test/(suites|tools)/' },
     },
     {
-      // of the product, packages know where things are on a node
+      // of the product, packages know where things are on a node, and which versions they replace
       name: 'packages-know-paths-only',
       severity: 'error',
       from: { path: '^packaging/' },
-      to: { path: programs, pathNot: '^region/inventory/paths' },
+      to: { path: programs, pathNot: '^(region/inventory/paths|meta/program-version)' },
     },
     {
       name: 'a-site-runs-without-bootstrap',

@@ -151,7 +151,7 @@ async function surveyAndBootstrap(
     return reportFailedPreflight({ request, installedPackages }, classifyFindings(all, accepted));
   }
   // All further tests need cfha on the nodes.
-  if (findings.some(({ code }) => code === 'NOT_BUILT' || code === 'MACHINE_DIFFERS'))
+  if (findings.some(({ code }) => ['NOT_BUILT', 'MACHINE_DIFFERS', 'CFHA_TOO_OLD'].includes(code)))
     return reportFailedPreflight({ request, installedPackages }, classifyFindings(findings, accepted));
   const formerRoles = await readFormerRoles(
     hosts,

@@ -1,10 +1,8 @@
 // cfha: the command line of the administrator. The code of a command is loaded only when that command runs.
-import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { closeInheritedTerminals } from '../lib/host/isolation/own-session.ts';
 import { formatUnhandledError } from '../lib/host/processes/snapshot-start.ts';
 import { formatVersionLine } from '../meta/program-version.ts';
-import { compressionRecordFile } from '../meta/wal/archive.ts';
 import { findJobByScriptName } from '../sites/paths.ts';
 import { createParser, parseCommandLine } from './command-line.ts';
 import { formatHelp } from './help.ts';
@@ -45,7 +43,7 @@ async function runCommandLine(args: readonly string[], dialogue?: Dialogue, defa
     runRelayed: runCommandLine,
   };
   try {
-    const version = formatVersionLine(process.version, { hasCompressedWal: existsSync(compressionRecordFile) });
+    const version = formatVersionLine(process.version);
     const { node, run } = parseCommandLine(createParser(version), args, defaultFile);
     if (run !== undefined) return await run(context);
     context.terminal().out(formatHelp(node));

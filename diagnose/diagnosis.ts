@@ -3,7 +3,7 @@
 import { quoted } from '../lib/host/processes/shell.ts';
 import { getOwn } from '../lib/own-property.ts';
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
-import { readAnswer, type ReportedProblem, type StatusObject } from '../status/report/status-object.ts';
+import type { ReportedProblem, StatusObject } from '../status/report/status-object.ts';
 import { readCause, wordFinding } from '../status/report/wording.ts';
 import { judgeRegion, type RegionStatus } from '../status/report/region-status.ts';
 import { isFailedCheck, judgeStaticChecks } from '../verify/static/checks.ts';
@@ -75,10 +75,10 @@ export function diagnoseRegion(facts: VerifyFacts, file: string | undefined, now
       };
     },
   );
-  const worst = findings.find((one) => one.todo !== '' && (readAnswer(one) ?? 'unknown') !== 'unknown')?.todo;
+  const worst = findings.find((one) => one.todo !== '' && (one.answer ?? 'unknown') !== 'unknown')?.todo;
   const first = worst ?? steps.find(({ command }) => command !== undefined)?.command;
   const blocking =
-    findings.find((one) => one.code === 'FENCING_FAILED' && readAnswer(one) === 'no') ??
+    findings.find((one) => one.code === 'FENCING_FAILED' && one.answer === 'no') ??
     findings.find(({ remedy }) => remedy?.owner != null);
   return blocking === undefined
     ? { steps, first }

@@ -11,20 +11,20 @@ const programCommitted = typeof CFHA_COMMITTED === 'undefined' ? '' : CFHA_COMMI
 /**
  * The version number of the format of the node attributes and files that cfha leaves on a node. Each release of cfha
  * reads its own format and all lower formats. Raise the number if an earlier version would misread what this version
- * writes: cfha then refuses a downgrade to such a version. The next number is `readableStateFormat` + 1.
+ * writes: cfha then refuses a downgrade to such a version.
  */
-const stateFormat = 1;
+const stateFormat = 2;
 
-/** The format of a node whose WAL archive may have compressed segments. Other nodes still allow a downgrade. */
-const compressedWalFormat = 2;
+/** The oldest release that may run on a host beside this one, and so the oldest from which this one upgrades. */
+export const oldestVersion = '1.3.0';
 
-export const readableStateFormat = Math.max(stateFormat, compressedWalFormat);
+/** What an administrator does about a host with a release before `oldestVersion`. */
+export const oldHostRemedy = `Install cfha ${oldestVersion} first, and run its cfha upgrade-cfha and cfha apply. From a host that is not in use, remove the old cfha instead.`;
 
 /** Returns the output of `cfha --version`. Earlier and later versions parse this line with `parseVersionLine`. */
-export function formatVersionLine(nodeVersion: string, { hasCompressedWal = false } = {}): string {
-  const format = Math.max(stateFormat, hasCompressedWal ? compressedWalFormat : 0);
+export function formatVersionLine(nodeVersion: string): string {
   const commit = programCommitted === '' ? programCommit : `${programCommit} of ${programCommitted}`;
-  return `cfha ${programVersion} (commit ${commit}, state format ${format}, Node ${nodeVersion})`;
+  return `cfha ${programVersion} (commit ${commit}, state format ${stateFormat}, Node ${nodeVersion})`;
 }
 
 export type Build = {
@@ -38,10 +38,7 @@ export type Build = {
   readonly stateFormat: number;
 };
 
-/**
- * Parses the output of `cfha --version`; returns undefined for any other text. Early builds print no commit time and no
- * state format; they count as format 1.
- */
+/** Parses the output of `cfha --version`; returns undefined for any other text. */
 export function parseVersionLine(line: string): Build | undefined {
   const find = (pattern: RegExp) => pattern.exec(line)?.[1] ?? '';
   const version = find(/^cfha (\d+\.\d+\.\d+[\w.+-]*) \(commit /);
@@ -49,11 +46,22 @@ export function parseVersionLine(line: string): Build | undefined {
   return {
     name: `${version} (commit ${find(/\(commit ([\w+]+)/)})`,
     rank: [...version.split(/\D/, 3).map(Number), Date.parse(find(/ of ([\dT:-]+Z)/)) || 0],
-    stateFormat: Number(find(/, state format (\d+)/)) || 1,
+    stateFormat: Number(find(/, state format (\d+)/)),
   };
 }
 
-export function isNewerBuild(build: Build, other: Build): boolean {
+export function isNewerBuild(build: Pick<Build, 'rank'>, other: Pick<Build, 'rank'>): boolean {
   const differences = build.rank.map((number, at) => number - (other.rank[at] ?? 0));
   return (differences.find((difference) => difference !== 0) ?? 0) > 0;
+}
+
+/** Returns the name of the build that has printed this output of `cfha --version`, if it precedes `oldestVersion`. */
+export function findTooOldBuild(line: string): string | undefined {
+  const build = parseVersionLine(line);
+  const oldest = { rank: oldestVersion.split('.').map(Number) };
+  return build !== undefined && isNewerBuild(oldest, build) ? build.name : undefined;
+}
+
+export function describeTooOldBuild(name: string): string {
+  return `the installed cfha ${name} is too old: this cfha works only with ${oldestVersion} or later`;
 }

@@ -1,11 +1,11 @@
 // The control files of the Debian package. https://www.debian.org/doc/debian-policy/ch-controlfields.html
-import { compressionRecordFile, executablePath } from '../region/inventory/paths.ts';
+import { oldestVersion } from '../meta/program-version.ts';
 import {
   beforeRemovalScript,
-  compressedWalRefusal,
   packageDescription,
   requiredLibraries,
   packageSummary,
+  versionCheckScript,
   type Release,
 } from './package-contents.ts';
 
@@ -51,13 +51,18 @@ ${beforeRemovalScript}`;
 
 /**
  * The script that dpkg runs after it has unpacked another version over this one. If the script fails, dpkg puts this
- * version back. prerm cannot refuse, because dpkg would then ask the other version's prerm. The versions that cannot
- * read compressed WAL have no postrm.
+ * version back. prerm cannot refuse, because dpkg would then ask the other version's prerm.
  */
 export const postrmScript = `#!/bin/sh
 set -e
-[ "$1" = upgrade ] && [ -e ${compressionRecordFile} ] || exit 0
-case $(${executablePath} --version) in *', state format 1,'*) ;; *', state format '*) exit 0 ;; esac
-echo '${compressedWalRefusal}' >&2
-exit 1
+if [ "$1" = upgrade ] && dpkg --compare-versions "$2" lt ${oldestVersion}; then
+  echo 'cfha: a downgrade goes no further back than ${oldestVersion}' >&2
+  exit 1
+fi
 `;
+
+/** The script that dpkg runs before it unpacks the package. If the script fails, nothing is changed. */
+export const preinstScript = `#!/bin/sh
+set -e
+[ "$1" != abort-upgrade ] || exit 0
+${versionCheckScript}`;

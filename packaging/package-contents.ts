@@ -1,5 +1,6 @@
 // Defines the files and the description of cfha's .deb and .rpm packages, and the check that runs before a package is
 // removed.
+import { describeTooOldBuild, oldestVersion, oldHostRemedy } from '../meta/program-version.ts';
 import { agentAliasPath, agentPath, executablePath, savedCibFile } from '../region/inventory/paths.ts';
 
 export type PackageKind = 'deb' | 'rpm';
@@ -120,7 +121,13 @@ export const packageDescription: readonly string[] = [
  */
 export const requiredLibraries = { glibc: '2.28', libstdcxx: '8' } as const;
 
-export const compressedWalRefusal = `cfha: the earlier version cannot read the compressed segments of the WAL archive. See Compression in ${documentsFolder}/docs/operate/wal.md`;
+/** Shell script that fails if the host's cfha, from a package or not, is older than `oldestVersion`. */
+export const versionCheckScript = `found=$(${executablePath} --version 2>/dev/null | cut -d ' ' -f 2)
+if [ -n "$found" ] && ! { echo ${oldestVersion}; echo "$found"; } | sort --version-sort --check=quiet; then
+  echo "cfha: ${describeTooOldBuild('$found')}. ${oldHostRemedy}" >&2
+  exit 1
+fi
+`;
 
 /**
  * Shell script that refuses to remove the package while the cluster or a pair of sites uses cfha. Without the agent,

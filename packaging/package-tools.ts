@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { formatControlFile, postrmScript, prermScript } from './deb.ts';
+import { formatControlFile, postrmScript, preinstScript, prermScript } from './deb.ts';
 import { isConfigurationFile, type Release } from './package-contents.ts';
 import { copyIntoTree, type PackageSources } from './package-tree.ts';
 import { formatSpecFile } from './rpm.ts';
@@ -50,6 +50,7 @@ export function buildDeb(
   };
   mkdirSync(join(tree, 'DEBIAN'));
   for (const [name, text] of Object.entries(controlFiles)) writeFileSync(join(tree, 'DEBIAN', name), text);
+  writeFileSync(join(tree, 'DEBIAN/preinst'), preinstScript, { mode: 0o755 });
   writeFileSync(join(tree, 'DEBIAN/prerm'), prermScript, { mode: 0o755 });
   writeFileSync(join(tree, 'DEBIAN/postrm'), postrmScript, { mode: 0o755 });
   setFileTimes(tree, release);

@@ -7,6 +7,7 @@ import {
   packageSummary,
   selinuxModulePath,
   isConfigurationFile,
+  versionCheckScript,
   type PackagedFile,
   type Release,
 } from './package-contents.ts';
@@ -55,6 +56,8 @@ Recommends: pacemaker >= 2.0, corosync >= 3.0, pcs >= 0.10, resource-agents
 %description
 ${packageDescription.join('\n')}
 
+%pre
+${versionCheckScript}
 %post
 # 200 is the priority for modules of packages.
 if selinuxenabled 2>/dev/null; then

@@ -17,6 +17,7 @@
 // - The probe (bootstrap/preflight/measure/probe.ts) runs slow checks that only the preflight needs: virtual IP, disk
 //   space, fence devices.
 // bootstrap/preflight/findings/ compares the facts with the region file and returns the messages.
+import { describeTooOldBuild, oldHostRemedy } from '../meta/program-version.ts';
 import { quoted } from '../lib/host/processes/shell.ts';
 import { supportedVersionsText } from '../lib/postgres/versions.ts';
 
@@ -53,6 +54,7 @@ export const preflightErrors = {
     `the machine type is ${r.machine}, but this cfha is built for another type`,
     'Run the cfha that is built for this machine type.',
   ],
+  CFHA_TOO_OLD: (r: HostDetails & { found: string }): MessageText => [describeTooOldBuild(r.found), oldHostRemedy],
   NO_SERVER: (r: { wanted: string; found: string }): MessageText => [
     `PostgreSQL ${r.wanted} is not installed on every node: ${r.found}`,
     `Install the same major version, ${supportedVersionsText}, on all nodes, or set postgres.version to one that all nodes have.`,

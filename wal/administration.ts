@@ -24,7 +24,6 @@ import {
   planPruning,
   recordLabelledSince,
   removeArchivedFiles,
-  removeOutdatedCompressionNote,
 } from './archive-changes.ts';
 import type { Output } from '../lib/host/terminal.ts';
 import { regionFileAdvice } from '../lib/region-variable.ts';
@@ -81,7 +80,6 @@ function preparePruning(settings: SettingsWithDirectory, server: ServerWalState,
     apply: () => {
       removeArchivedFiles(directory, pruning.remove, pruning.parts);
       recordLabelledSince(directory, server);
-      if (settings.compression === 'none') removeOutdatedCompressionNote(directory);
     },
   };
 }

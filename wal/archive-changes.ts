@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { isSegmentSize } from '../lib/postgres/wal/wal-header.ts';
 import { nodeFileSystem, syncDirectory, unfinishedSuffix, replaceTextFile } from './disk.ts';
-import { buildCompressionNotePath } from './archive-contents/compression-note.ts';
 import { readArchivedHistory } from './archive-contents/lineage.ts';
 import { isSegmentFile, listArchive, type WalFile } from './archive-contents/listing.ts';
 import { readArchiveMark, readSystemIdentifier, writeArchiveMark, type ArchiveMark } from './archive-contents/mark.ts';
@@ -103,15 +102,6 @@ export function removeArchivedFiles(directory: string, files: readonly WalFile[]
   for (const name of [...parts, ...files.map((file) => file.name)]) removeIfPresent(join(directory, name));
   removeNoteFile(directory, nodeName);
   syncDirectory(nodeFileSystem, directory);
-}
-
-/** Removes the note of compression if no copy is running, and every segment has a size that no compressed file has. */
-export function removeOutdatedCompressionNote(directory: string): void {
-  const note = buildCompressionNotePath(directory);
-  if (!nodeFileSystem.existsSync(note)) return;
-  const { files, parts } = listArchive(directory);
-  const isPlain = files.filter(isSegmentFile).every(({ bytes }) => isSegmentSize(bytes));
-  if (isPlain && parts.length === 0) removeIfPresent(note);
 }
 
 function removeIfPresent(path: string): void {

@@ -16,7 +16,6 @@ import {
   type FileSystem,
 } from './disk.ts';
 import { readArchiveMark, readSystemIdentifier } from './archive-contents/mark.ts';
-import { noteCompression } from './archive-contents/compression-note.ts';
 import { compareWithStoredFile, compressSegment, DamagedFileError } from './archive-contents/stored-file.ts';
 import { queueInheritedSegments } from './inherited-segments.ts';
 import { getErrorCode } from '../lib/host/system-error.ts';
@@ -122,7 +121,6 @@ function writeCopy(
       ? compressSegment(readFirstBytes(disk, path, header.segmentBytes))
       : undefined;
   if (compressed === undefined) return void copyBytes(disk, { ...target, from: path });
-  noteCompression(disk, directory);
   writeBytes(disk, compressed, target);
 }
 

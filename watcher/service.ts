@@ -14,7 +14,7 @@ import { notifyWatchdog, unitFilePath } from '../lib/host/processes/systemd.ts';
 import { keepHeapSmall } from '../lib/host/small-heap.ts';
 import { repeatTask } from '../lib/host/task-loop.ts';
 import type { Output } from '../lib/host/terminal.ts';
-import { buildWatchdogDirectives, buildWatcherSandbox, renewWatcherSandbox } from '../lib/host/unit-sandbox.ts';
+import { buildWatchdogDirectives, buildWatcherSandbox } from '../lib/host/unit-sandbox.ts';
 import { defaultLogPath } from '../lib/pacemaker/failure-log.ts';
 import { withdrawalDirective } from '../lib/pacemaker/measurement-attribute.ts';
 import { formatUnit, startAtBoot } from '../lib/host/system-files/unit-text.ts';
@@ -110,13 +110,11 @@ async function buildMeasurerUnit(resource: string | undefined, exec: Exec): Prom
   return formatMeasurerUnit(executable, view.resource);
 }
 
-/**
- * An upgrade of the package leaves the unit as it is. The unit's options come from the region file, and so are kept.
- */
-function renewWatcherUnit(): string {
+/** The unit's options come from the region file, and so are kept. */
+function readWatcherUnit(): string {
   const unit = readText(watcherUnitFile);
   if (unit === undefined) throw new OperationalError(`${watcherUnitFile} cannot be read, or the unit is masked`);
-  return renewWatcherSandbox(unit);
+  return unit;
 }
 
 /**
@@ -135,7 +133,7 @@ async function proposeInstallation(resource: string | undefined): Promise<Propos
   if (getOwnIdentity().uid !== 0) throw new OperationalError('only root can install a service');
   const exec = createSpawnExec();
   const name = exists(watcherUnitFile) ? watcherName : measurerName;
-  const text = name === measurerName ? await buildMeasurerUnit(resource, exec) : renewWatcherUnit();
+  const text = name === measurerName ? await buildMeasurerUnit(resource, exec) : readWatcherUnit();
   const unit = `${name}.service`;
   return {
     plan: [`write ${unitFilePath(unit)} and ${pacemakerDropInPath}`, `enable and restart ${unit}`],

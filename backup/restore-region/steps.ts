@@ -52,10 +52,7 @@ async function readRestorePlan(
   procedure: Procedure,
 ): Promise<z.infer<typeof restorePlanSchema>> {
   const { successor } = procedure;
-  const text = await runOn(region, successor, restoreArgv(procedure, '--plan', '--json')).catch((error: unknown) => {
-    const isOlder = error instanceof OperationalError && /unknown (argument|option)/i.test(error.message);
-    throw isOlder ? new OperationalError(`${successor} has an earlier cfha. Run cfha upgrade-cfha first`) : error;
-  });
+  const text = await runOn(region, successor, restoreArgv(procedure, '--plan', '--json'));
   const plan = restorePlanSchema.safeParse(parseJson(text.split('\n').at(-1) ?? '')).data;
   if (plan === undefined)
     throw new OperationalError(`${successor}: cfha backup restore --plan has printed an unknown format`);

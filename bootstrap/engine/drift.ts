@@ -8,11 +8,8 @@ import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
 import { selectUsableHosts, buildContextFromSurveys } from '../preflight/usable-hosts.ts';
 import { surveyNodes } from '../preflight/measure/preflight-scripts.ts';
 import { settleMissingKeys } from '../missing-keys.ts';
-import { separateOffers } from '../defaults/offers.ts';
-import { formatMessage } from '../../region/messages.ts';
-import { listOwnerNotes } from '../preflight/findings/databases.ts';
 import type { RegionFile } from '../../region/file/region-file.ts';
-import type { UnreachedGoal } from './output/run-result.ts';
+import { findUnreachedGoals } from './output/run-result.ts';
 import { listGoals } from '../plan.ts';
 import { createPrinter } from './output/printer.ts';
 import { createSideEffects } from './side-effects.ts';
@@ -20,10 +17,7 @@ import { createSideEffects } from './side-effects.ts';
 const silentPrinter = createPrinter({ out: () => undefined, err: () => undefined, json: false });
 
 /** One line "GOAL: PROBLEM" for each difference. `drift` is undefined if the facts of a node could not be collected. */
-export type Differences = { readonly drift: readonly string[] | undefined; readonly offers?: readonly string[] };
-
-const listLines = (unreached: readonly UnreachedGoal[]): readonly string[] =>
-  unreached.flatMap(({ goal, lacks }) => lacks.map((lack) => `${goal.id}: ${lack}`));
+export type Differences = { readonly drift: readonly string[] | undefined };
 
 /** The nodes must have this cfha's executable, unless cfha runs from its sources and none is built. */
 export async function findDrift(written: RegionFile, hosts: Hosts): Promise<Differences> {
@@ -47,11 +41,8 @@ export async function findDrift(written: RegionFile, hosts: Hosts): Promise<Diff
     const seen = await createSideEffects(run, names).collectFacts();
     if ('lost' in seen) return { drift: undefined };
     const goals = listGoals(context).filter(({ id }) => given.executable !== undefined || id !== 'nodes/executable');
-    const { drift, offers } = separateOffers(context, goals, seen.facts);
-    const rights = listOwnerNotes(context, seen.facts)
-      .map(formatMessage)
-      .map(({ says, todo }) => `database/present: ${says}. ${todo}`);
-    return { drift: listLines(drift), offers: [...listLines(offers), ...rights] };
+    const unreached = findUnreachedGoals(goals, seen.facts);
+    return { drift: unreached.flatMap(({ goal, lacks }) => lacks.map((lack) => `${goal.id}: ${lack}`)) };
   } catch (error) {
     if (error instanceof OperationalError) return { drift: undefined };
     throw error;

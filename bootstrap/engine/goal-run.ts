@@ -6,10 +6,9 @@ import { predictPendingRestarts } from './applied/settings.ts';
 import { reachGoals, type GoalLoopOutcome, type SideEffects } from './goal-loop.ts';
 import type { Overview } from './output/plan-text.ts';
 import { buildOverview, isEmptyOverview, isNewRegion, printOverview } from './output/overview.ts';
-import { printDrift, printOffers, printPlan, reportUnfinished } from './output/run-result.ts';
+import { findUnreachedGoals, printDrift, printPlan, reportUnfinished } from './output/run-result.ts';
 import { issueCertificates } from '../../region/certificates/authority.ts';
 import { listCertificateFiles, type RegionContext } from '../context.ts';
-import { separateOffers } from '../defaults/offers.ts';
 import type { ExitCode } from '../exit-code.ts';
 import type { Facts } from '../look/facts.ts';
 import { formatMessage, isDriftNote, type Message } from '../../region/messages.ts';
@@ -62,9 +61,7 @@ export async function runPreflightAndGoals<F extends Facts>(
   const findings = classifyFindings(await addConfigurationFindings(run, facts, found), run.accepted);
   if (request.mode === 'check') {
     request.printer.notes({ accepted: [], notes: findings.notes.filter(isDriftNote) });
-    const { drift, offers } = separateOffers(context, steps.listGoals(context), facts);
-    if (drift.length === 0) printOffers(request, offers);
-    return printDrift(run, drift, findings.blocking);
+    return printDrift(run, findUnreachedGoals(steps.listGoals(context), facts), findings.blocking);
   }
   run.log.write('preflight', findings);
   if (findings.blocking.length > 0) return reportFailedPreflight(run, findings);

@@ -4,6 +4,7 @@ import type { Result } from '../../lib/host/processes/exec.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { listPackagings, requiredServerPrograms } from '../../lib/postgres/packagings.ts';
+import { findTooOldBuild } from '../../meta/program-version.ts';
 import { firewallPrograms } from '../network/firewall.ts';
 import { listFencePrograms } from './packages/fence-programs.ts';
 import { executablePath } from '../../region/inventory/paths.ts';
@@ -40,6 +41,8 @@ export type Survey = {
   readonly absentServerPrograms: readonly string[];
   /** Versions of the installed pacemaker, corosync and pcs, by program. */
   readonly versions: Readonly<Record<string, string>>;
+  /** The version of the installed cfha, if this cfha cannot work with it. */
+  readonly tooOldCfha?: string | undefined;
   /** Version of glibc, on which the sort order of text depends; undefined if unknown. */
   readonly glibc: string | undefined;
   /** The content of /etc/machine-id. Two nodes have the same id if they are copies of one virtual machine. */
@@ -159,6 +162,7 @@ done
 echo "version pacemaker $(pacemakerd --version 2>/dev/null | sed -n 's/^Pacemaker \\([0-9.]*\\).*/\\1/p')"
 echo "version corosync $(corosync -v 2>/dev/null | sed -n "s/.*version '\\([0-9.]*\\).*/\\1/p")"
 echo "version pcs $(pcs --version 2>/dev/null)"
+[ -O ${executablePath} ] && echo "cfha $(timeout 60 ${executablePath} --version 2>/dev/null)"
 echo "glibc $(getconf GNU_LIBC_VERSION 2>/dev/null | cut -d ' ' -f 2)"
 echo "machineid $(cat /etc/machine-id 2>/dev/null)"
 echo "clock $(timeout 10 timedatectl show -p NTPSynchronized --value 2>/dev/null)"
@@ -205,6 +209,7 @@ export function parseSurvey(result: Result): Survey {
     serverVersions: Object.fromEntries(servers.map(({ major, full }) => [major, full])),
     absentServerPrograms: answer.all('absent'),
     versions: parseVersions(answer),
+    tooOldCfha: findTooOldBuild(getTrimmedValue(answer, 'cfha')),
     glibc: getTrimmedValue(answer, 'glibc') || undefined,
     machineId: getTrimmedValue(answer, 'machineid'),
     clockSynchronised: getOwn(booleansByYesNo, getTrimmedValue(answer, 'clock')),

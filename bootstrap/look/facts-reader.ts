@@ -63,7 +63,6 @@ function toNodeFacts({ node = ofWitness, postgres: { walVolume: ofOwner = [] } }
 function toArchiveFacts({ archive, repository, site }: PostgresAnswer): Partial<HostFacts> {
   return {
     archive: parseArchiveIdentity(archive?.identity),
-    compressedWal: archive?.compressedWal,
     ...([archive, site].some((place) => place?.hasBackup) ? { hasBackup: true } : {}),
     repository: repository === undefined ? undefined : parseRepositoryState(repository),
   };

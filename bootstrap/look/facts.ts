@@ -151,8 +151,6 @@ export type HostFacts = {
    * file.
    */
   readonly archive?: { readonly systemId: string; readonly id: string } | undefined;
-  /** Whether that archive may have compressed segments; undefined if the archive cannot be read. */
-  readonly compressedWal?: 'present' | 'absent' | undefined;
   /** Set if that archive has a backup of `cfha backup`. */
   readonly hasBackup?: true;
   /** What the node sees of `backup.repository`; undefined before pgBackRest is configured. */

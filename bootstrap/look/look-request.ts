@@ -1,5 +1,4 @@
 // Derives from the region file what the look (call.ts) reads on a node.
-import { compressionRecordFile } from '../../meta/wal/archive.ts';
 import {
   listAgentParameters,
   listClientHostNames,
@@ -36,7 +35,7 @@ const optionalUnits = [...monitoringUnits, ...jobs.map(({ unit }) => unit)];
 function listFiles(spec: RegionSpec, layout: NodeLayout): readonly string[] {
   const archiveFiles =
     findRepository(spec) === undefined
-      ? [...listArchiveConfigFiles(spec, layout).map(({ path }) => path), compressionRecordFile]
+      ? listArchiveConfigFiles(spec, layout).map(({ path }) => path)
       : [...archiveFilePaths, ...Object.values(repositoryFiles)];
   return [...listComparedFiles(spec, layout), ...archiveFiles, ...jobFilePaths, sbdSettingsPath(layout)];
 }

@@ -32,10 +32,7 @@ export function formatWatcherService(
 ): string {
   const options = [
     `--resource=${resource}`,
-    // An earlier version of cfha refuses this option, so it is left out where the watcher's default is the same.
-    ...(storageLimit === (failover === 'safe' ? 0 : defaultStorageLimitSeconds)
-      ? []
-      : [`--storage-limit=${storageLimit}`]),
+    `--storage-limit=${storageLimit}`,
     ...(failover === 'safe' ? ['--report-only'] : []),
     ...(powerOn === true ? ['--power-on'] : []),
     ...(warmStandby === true ? ['--warm-standby'] : []),

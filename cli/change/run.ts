@@ -4,7 +4,7 @@ import { nameThisHost, openChange, thisHost, type OpenChange } from '../../lib/c
 import { setCurrentChange, type CurrentChange } from '../../lib/changes/current.ts';
 import type { ChangeEntry } from '../../lib/changes/entry.ts';
 import { lockedCode } from '../../lib/changes/holder.ts';
-import { hasHolder, listOwnWork } from '../../lib/changes/own-node.ts';
+import { listOwnWork } from '../../lib/changes/own-node.ts';
 import { describeRunning, type Work } from '../../lib/changes/work.ts';
 import { describeCaller, findLoginAddress, isStepOfChange } from '../../lib/host/login/caller.ts';
 import { exists } from '../../lib/host/files/disk.ts';
@@ -42,7 +42,8 @@ export async function runAsChange(
   const cancel = callAtExit(change.interrupt);
   let code = 1;
   try {
-    return (code = await run());
+    code = await run();
+    return code;
   } finally {
     cancel();
     setCurrentChange(undefined);
@@ -72,7 +73,7 @@ const findExclusive = (all: readonly Work[]): Work | undefined => all.find(({ is
  * consent.
  */
 async function addThisHost(change: OpenChange, call: ChangeCall, warn: (text: string) => void): Promise<CurrentChange> {
-  if (call.isExclusive) return { ...change, findConflict, claim: () => claimThisHost(change, call, warn) };
+  if (call.isExclusive) return { ...change, findConflict, claim: () => claimThisHost(change, warn) };
   const other = findExclusive(listOwnWork());
   if (other !== undefined) warn(`another change is under way: ${describeRunning(other)}`);
   if (call.values['plan'] !== true) await change.join(thisHost, nameThisHost());
@@ -83,26 +84,28 @@ async function addThisHost(change: OpenChange, call: ChangeCall, warn: (text: st
 const reportAgeMs = 3000;
 
 async function findConflict(): Promise<string | undefined> {
-  const exec = createSpawnExec();
-  const findReported = async () => findExclusive((await collectWork(await readMeasurements(exec), exec)).running);
-  const other =
-    findExclusive(listOwnWork()) ?? ((await findReported()) && (await sleep(reportAgeMs).then(findReported)));
-  return other && describeRunning(other);
+  const other = findExclusive(listOwnWork()) ?? (await findReportedWork());
+  return other === undefined ? undefined : describeRunning(other);
 }
 
-/**
- * An older cfha shows no work, and does not mark the commands that are its steps. So its lock stops only the watcher's
- * switchover.
- */
-async function claimThisHost(
-  change: OpenChange,
-  { values }: ChangeCall,
-  warn: (text: string) => void,
-): Promise<string | undefined> {
+/** Returns the exclusive change that the watchers report, and still report after `reportAgeMs`. */
+async function findReportedWork(): Promise<Work | undefined> {
+  const exec = createSpawnExec();
+  const read = async (): Promise<Work | undefined> => {
+    const { running } = await collectWork(await readMeasurements(exec), exec);
+    return findExclusive(running);
+  };
+  if ((await read()) === undefined) return undefined;
+  await sleep(reportAgeMs);
+  return read();
+}
+
+/** Returns why the change must not begin. A lock that is broken, and not held, stops no change. */
+async function claimThisHost(change: OpenChange, warn: (text: string) => void): Promise<string | undefined> {
   const refusal = await change.lock(thisHost, nameThisHost());
   if (refusal === undefined) return undefined;
-  if (refusal.code !== lockedCode) warn(`the lock of the region cannot be taken: ${refusal.refused}`);
-  else if (values['to-preferred'] === true || hasHolder()) return refusal.refused;
+  if (refusal.code === lockedCode) return refusal.refused;
+  warn(`the lock of the region cannot be taken: ${refusal.refused}`);
   await change.join(thisHost, nameThisHost());
   return undefined;
 }

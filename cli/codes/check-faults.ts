@@ -120,7 +120,6 @@ export const regionCheckFaults: FaultsByCode = {
   CERTIFICATES: 'a certificate of PostgreSQL or pcsd has expired, or expires within 30 days',
   DISKS: 'the data disk or the WAL disk has less than 10 % free space, or less than max_wal_size',
   DRIFT: 'the running region differs from its region file',
-  NEWER_DEFAULTS: 'the region still has the defaults of an earlier version of cfha',
   STATUS_WRITABLE: 'cfha status finds that the application cannot write',
   STATUS_FAILOVER: 'cfha status finds that a failover would fail',
   STATUS_RISKS: 'cfha status finds something that may harm a failover, or lose commits',

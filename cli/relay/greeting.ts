@@ -5,6 +5,7 @@ import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { findPrimaryNode } from '../../lib/pacemaker/cib/region-view.ts';
 import { parseCorosyncConf } from '../../lib/pacemaker/corosync/conf.ts';
+import { programVersion } from '../../meta/program-version.ts';
 import { readRegion } from '../../status/collect/cib-query.ts';
 import type { Greeting } from '../../lib/host/relay/messages.ts';
 import { listUndelayedStandbys } from '../../lib/pacemaker/standbys.ts';
@@ -13,7 +14,7 @@ import { listUndelayedStandbys } from '../../lib/pacemaker/standbys.ts';
 export async function readGreeting(resource: string): Promise<Greeting> {
   const exec = createSpawnExec();
   const [node, cluster] = await Promise.all([readLocalName(exec), readCluster(resource, exec)]);
-  return { region: parseCorosyncConf(readText('/etc/corosync/corosync.conf') ?? '').name, node, cluster };
+  return { region: parseCorosyncConf(readText('/etc/corosync/corosync.conf') ?? '').name, version: programVersion, node, cluster };
 }
 
 async function readCluster(resource: string, exec: Exec): Promise<Greeting['cluster']> {

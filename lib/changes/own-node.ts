@@ -27,8 +27,6 @@ function readHolders(folder: string): readonly string[] {
   });
 }
 
-export const hasHolder = (): boolean => readHolders(workFolder).length > 0;
-
 export function listOwnWork(folder = workFolder): readonly Work[] {
   return readHolders(folder).flatMap((text) => workSchema.safeParse(parseJson(text)).data ?? []);
 }

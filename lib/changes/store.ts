@@ -1,4 +1,4 @@
-// Reads and writes a node's copy of the record. This is shell, because a node may have an older cfha, or none yet.
+// Reads and writes a node's copy of the record. This is shell, because a node may have another build of cfha, or none yet.
 import { recordFolder } from './marks.ts';
 import { findLastLine, type Hosts } from '../host/hosts.ts';
 import type { Argv } from '../host/processes/exec.ts';

@@ -118,22 +118,6 @@ export function buildDatabaseClientSandbox(runtimeDirectory: string): string {
   ]);
 }
 
-const watcherPathDirectives = [
-  // ProtectSystem is not `strict`, because the storage guard flushes the data directory and each tablespace, wherever
-  // they are.
-  'ProtectSystem=full',
-  'ReadWritePaths=-/usr/local/pgsql',
-  'ReadOnlyPaths=-/root',
-];
-
-/**
- * Returns the watcher's unit of an earlier release with the paths that the storage guard needs. Any other unit is
- * returned unchanged.
- */
-export function renewWatcherSandbox(unit: string): string {
-  return unit.replace(/^ProtectSystem=strict\nProtectHome=read-only$/m, watcherPathDirectives.join('\n'));
-}
-
 /**
  * Returns the directives for `cfha watcher`, which detects a dead or frozen primary. The service reads the cluster as
  * root, and inspects and kills processes of PostgreSQL's user.
@@ -141,7 +125,11 @@ export function renewWatcherSandbox(unit: string): string {
 export function buildWatcherSandbox(runtimeDirectory: string): string {
   return joinLines([
     'CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_DAC_OVERRIDE CAP_KILL CAP_SYS_PTRACE',
-    ...watcherPathDirectives,
+    // ProtectSystem is not `strict`, because the storage guard flushes the data directory and each tablespace, wherever
+    // they are.
+    'ProtectSystem=full',
+    'ReadWritePaths=-/usr/local/pgsql',
+    'ReadOnlyPaths=-/root',
     `RuntimeDirectory=${runtimeDirectory}`,
     'RuntimeDirectoryMode=0700',
     ...commonDirectives,

@@ -359,7 +359,7 @@ export const statusProblems = {
   NOT_MEASURED: {
     text: 'a node has not measured something that a failover needs, so it is unknown whether a failover works',
     remedy:
-      'Follow `cfha status`. A node [without the watcher](concepts/readiness.md#without-the-watcher) needs `cfha watcher --install`; one with an older cfha needs an upgrade.',
+      'Follow `cfha status`. A node [without the watcher](concepts/readiness.md#without-the-watcher) needs `cfha watcher --install`.',
     alert: { seconds: 300, drill: 'systemctl stop cfha-watcher on the standby' },
     diagnosis: 'servers',
   },

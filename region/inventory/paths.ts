@@ -7,7 +7,6 @@ import { monitoringFile } from '../../lib/pacemaker/status-record.ts';
 import { pacemakerDropInPath } from '../../lib/pacemaker/drop-in.ts';
 
 export { savedCibFile } from '../../lib/pacemaker/cib/file.ts';
-export { compressionRecordFile } from '../../meta/wal/archive.ts';
 
 /** The paths that depend on the node's distribution. node-layout.ts finds them. */
 type NodePaths = Readonly<Record<'data' | 'home' | 'passfile', string>>;

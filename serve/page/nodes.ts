@@ -2,7 +2,6 @@
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { formatWholeSeconds } from '../../lib/units/duration.ts';
 import {
-  readAnswer,
   type QuorumHost,
   type ReportedNode,
   type StatusObject,
@@ -38,8 +37,8 @@ export function drawNodes({ status, nodes }: Summary): Html {
 const drawLink = (kind: 'solid' | 'dashed' | 'cut', label: string): Html =>
   e('div', { class: `link ${kind}` }, e('span', {}, label));
 
-function drawWrites({ writable, code, write: says = '', write_answer: answer }: StatusObject): Html {
-  const isCertain = code === 4 && readAnswer({ answer, says }) !== 'unknown';
+function drawWrites({ writable, code, write_answer: answer }: StatusObject): Html {
+  const isCertain = code === 4 && answer !== 'unknown';
   return writable ? drawLink('solid', 'write') : drawLink('cut', isCertain ? 'cannot write' : 'unknown');
 }
 

@@ -42,11 +42,11 @@ export function appliesToSite(finding: Message): boolean {
 }
 
 /**
- * Whether a finding shows that a host is unreachable, gives no root access, or has the wrong CPU type. Only these
- * matter on a witness.
+ * Whether a finding shows that a host is unreachable, gives no root access, or has the wrong CPU type or too old a
+ * cfha. Only these matter on a witness.
  */
 export const showsUnusableHost = ({ code }: Message): boolean =>
-  ['UNREACHABLE', 'NOT_ROOT', 'MACHINE_DIFFERS'].includes(code);
+  ['UNREACHABLE', 'NOT_ROOT', 'MACHINE_DIFFERS', 'CFHA_TOO_OLD'].includes(code);
 
 export function listPairFindings(context: PairContext, facts: PairFacts): Message[] {
   return [

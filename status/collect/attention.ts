@@ -17,7 +17,7 @@ export async function readAskedTimes(exec: Exec): Promise<readonly number[]> {
   return Object.values(await readPrivateAttribute(exec, { name: askedAttribute, timeoutMs: 2000, parse: Number }));
 }
 
-/** An older cfha never rests, and publishes no pace. */
+/** A node without a watcher publishes no pace. */
 async function readPaces(exec: Exec): Promise<readonly unknown[]> {
   return Object.values(await readMeasurements(exec)).flatMap((entries) => getOwn(entries, paceTopic.name)?.value ?? []);
 }

@@ -67,7 +67,7 @@ function describeState(node: ReportedNode): string {
   return node.replay_on_time === true ? 'replays on time' : describeStreaming(node);
 }
 
-/** Without a cluster there is no `data_status`. A pair has `streams` instead, or in earlier releases only the lag. */
+/** Without a cluster there is no `data_status`. A pair has `streams` instead, and an endpoint only the lag. */
 function describeStreaming(node: ReportedNode): string {
   const { streams = node.data_status === null && node.lag_bytes !== null } = node;
   if (streams === false) return describeDataStatus(node);

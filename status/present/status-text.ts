@@ -5,7 +5,7 @@ import { formatSize } from '../../lib/units/size.ts';
 import { unknownWriteCode } from '../../meta/status/problems.ts';
 import { formatLocalTime } from '../judge/cluster/pause-text.ts';
 import { describeAsynchronousLoss } from '../judge/loss.ts';
-import { readAnswer, type ReportedNode, type ReportedProblem, type StatusObject } from '../report/status-object.ts';
+import type { ReportedNode, ReportedProblem, StatusObject } from '../report/status-object.ts';
 import { formatNodeTable, isSynchronous, readReportedRole } from './node-table.ts';
 
 const labelWidth = 24;
@@ -51,10 +51,7 @@ function answer(label: string, ...given: readonly (string | null | undefined)[])
   return texts.length === 0 ? [] : [{ label, texts }];
 }
 
-/**
- * A status that is combined from endpoints, or that comes from cfha 1.0.0, lacks some sentences. The figures stand in
- * for them.
- */
+/** A status that is combined from endpoints lacks some sentences. The figures stand in for them. */
 export function listAnswers(status: StatusObject): readonly StatusLine[] {
   return [
     ...answer('Under way', ...listWork(status, 'running'), status.change?.says),
@@ -140,7 +137,6 @@ function describeFailover({ failover, problems, warnings }: StatusObject): reado
 }
 
 /** A problem that only an endpoint shows does not start with an answer. */
-function addAnswer(problem: ReportedProblem): string {
-  const { code, says } = problem;
-  return readAnswer(problem) === undefined ? `${code === 'CLUSTER_SILENT' ? 'unknown' : 'no'}: ${says}` : says;
+function addAnswer({ code, answer: given, says }: ReportedProblem): string {
+  return given == null ? `${code === 'CLUSTER_SILENT' ? 'unknown' : 'no'}: ${says}` : says;
 }

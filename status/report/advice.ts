@@ -1,10 +1,10 @@
 // Selects the advice of a status among the remedies of its findings. Pure.
 import type { ReportedProblem } from './status-object.ts';
-import { parseRemedyKind } from './wording.ts';
 
 type Advised = { readonly todo: string; readonly remedy?: ReportedProblem['remedy'] };
 
-const readKind = ({ remedy, todo }: Advised): string => remedy?.kind ?? parseRemedyKind(todo);
+/** A finding without a typed remedy comes from an endpoint, and always asks for an action. */
+const readKind = ({ remedy }: Advised): string => remedy?.kind ?? 'act';
 const isLossy = ({ remedy }: Advised): boolean => remedy?.lossy === true;
 
 /**
@@ -14,8 +14,7 @@ const isLossy = ({ remedy }: Advised): boolean => remedy?.lossy === true;
 export function selectAdvice(findings: readonly Advised[]): string | undefined {
   const [first, ...more] = findings.filter(({ todo }) => todo !== '');
   if (first === undefined || readKind(first) !== 'wait') return first?.todo;
-  // A finding without a typed remedy comes from an endpoint or an older node, which knows nothing of a colleague's
-  // command.
+  // An endpoint knows nothing of a colleague's command.
   const informed = first.remedy?.owner == null ? more : more.filter(({ remedy }) => remedy != null);
   return addAction(
     first,

@@ -1,9 +1,8 @@
-// The keys of `cfha status --json` that cfha itself reads, possibly from another host. A key is optional if an older
-// release or a status without a cluster lacks it. Other keys are preserved.
+// The keys of `cfha status --json` that cfha itself reads, possibly from another host. A key is optional if a node of
+// the last release, or a status without a cluster, lacks it. Other keys are preserved.
 import * as z from 'zod';
 import { parseJson } from '../../lib/json.ts';
-import { answers, type Answer } from '../judge/finding.ts';
-import { parseAnswer } from './wording.ts';
+import { answers } from '../judge/finding.ts';
 
 const text = z.string().nullable();
 
@@ -112,9 +111,4 @@ export function parseStatusJson(json: string): StatusObject | undefined {
 export function describeVerdict({ code, problems }: Readonly<{ code: number; problems?: unknown }>): string {
   if (code !== 3) return code === 0 ? 'healthy' : 'NOT WRITABLE';
   return Array.isArray(problems) && problems.length === 0 ? 'warning' : 'no safe failover';
-}
-
-/** Undefined for a warning, and for a problem that only an endpoint shows. */
-export function readAnswer({ answer: given, says }: Pick<ReportedProblem, 'answer' | 'says'>): Answer | undefined {
-  return given ?? parseAnswer(says);
 }

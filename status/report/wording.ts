@@ -1,5 +1,5 @@
 // Puts findings and remedies into words, after all decisions. Pure.
-import { answers, type Answer, type AnyFinding, type Remedy } from '../judge/finding.ts';
+import type { Answer, AnyFinding, Remedy } from '../judge/finding.ts';
 
 export function formatRemedy(remedy: Remedy | undefined): string {
   if (remedy === undefined) return '';
@@ -40,20 +40,8 @@ export function wordFinding<T extends AnyFinding>({ code, node, answer, says, to
 }
 
 /** Returns the text of a worded finding without its answer. */
-export function readCause({ says }: { readonly says: string }): string {
-  const answer = parseAnswer(says);
-  return answer === undefined ? says : says.slice(`${answer}: `.length);
-}
-
-/** Only for the reports of cfha 1.1.0 and before, which have nothing but the words. */
-export function parseAnswer(says: string): Answer | undefined {
-  return answers.find((answer) => says.startsWith(`${answer}: `));
-}
-
-/** Only for those reports, too. */
-export function parseRemedyKind(todo: string): Remedy['kind'] {
-  if (todo.startsWith('wait: ')) return 'wait';
-  return /^if (this stays: |.* stands still for )/.test(todo) ? 'act if lasting' : 'act';
+export function readCause({ answer, says }: Readonly<{ answer?: Answer | null | undefined; says: string }>): string {
+  return answer == null ? says : says.replace(`${answer}: `, '');
 }
 
 /** Returns the answer to "Failover works" without its evidence. */

@@ -6,7 +6,6 @@ import { quoted } from '../../lib/host/processes/shell.ts';
 import { reachGoals, type GoalLoopOutcome, type SideEffects } from '../../bootstrap/engine/goal-loop.ts';
 import {
   findUnreachedGoals,
-  printOffers,
   printPlan,
   reportUnfinished,
 } from '../../bootstrap/engine/output/run-result.ts';
@@ -17,7 +16,6 @@ import { isNote, isPreflightWarningCode, type Message } from '../../region/messa
 import { classifyFindings, reportFailedPreflight } from '../../bootstrap/preflight/classified-findings.ts';
 import { lockIdleNodes } from '../../bootstrap/engine/procedure-guard.ts';
 import type { BootstrapRunContext } from '../../bootstrap/request.ts';
-import { separateOffers } from '../../bootstrap/defaults/offers.ts';
 
 /** What differs between a region and a pair. `first`: the facts before the upgrade. */
 export type Rollout<F> = Readonly<{
@@ -141,18 +139,16 @@ async function finishUpgrade<F extends Facts>(
 
 function reportUpgrade<F extends Facts>(
   { request, context }: BootstrapRunContext,
-  { subject, listAllGoals }: Upgrade<F>,
+  { listAllGoals }: Upgrade<F>,
   { facts, executed }: { facts: F; executed: number },
 ): ExitCode {
   const unreached = findUnreachedGoals(listAllGoals(), facts).map(({ goal }) => goal.id);
-  const { drift, offers } = separateOffers(context, listAllGoals(), facts);
-  printOffers(request, offers);
   const result =
     executed === 0 ? 'all nodes have this cfha already; nothing was executed' : 'all nodes have this cfha now';
   const next =
-    drift.length === 0
+    unreached.length === 0
       ? ''
-      : `. Other goals are not reached (${drift.map(({ goal }) => goal.id).join(', ')}): run cfha ${subject === 'pair' ? 'sites bootstrap' : 'apply'} ${quoted(request.file.name)} --plan`;
+      : `. Other goals are not reached (${unreached.join(', ')}): run cfha apply ${quoted(request.file.name)} --plan`;
   request.printer.end('done', `${describeRegion(context.spec)}: ${result}${next}`, { executed, unreached });
   return 0;
 }

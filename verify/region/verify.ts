@@ -31,7 +31,7 @@ export type VerifyRegionOptions = {
   readonly database: string;
   readonly onNode: string | undefined;
   readonly resource: string | undefined;
-  readonly differences: Pick<VerifyFacts, 'drift' | 'offers'>;
+  readonly differences: Pick<VerifyFacts, 'drift'>;
   readonly region: string;
   readonly progress: (result: DrillResult) => void;
 };

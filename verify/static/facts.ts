@@ -29,8 +29,6 @@ export type VerifyFacts = {
   readonly silent: Values;
   /** The differences from the region file; undefined: there is no region file, or the comparison failed. */
   readonly drift: readonly string[] | undefined;
-  /** The newer defaults that a region of an earlier release lacks. */
-  readonly offers?: readonly string[];
 };
 
 export type RegionCheck = Check<VerifyFacts> & Pick<CibCheck, 'repair'>;

@@ -2,7 +2,6 @@
 // have a time limit, touch them.
 import * as z from 'zod';
 import type { Argv, Exec } from '../../../lib/host/processes/exec.ts';
-import { compressionNoteName } from '../../../meta/wal/archive.ts';
 import { askProgram } from '../../../lib/host/processes/ask.ts';
 
 const timeoutMs = 20_000;
@@ -10,38 +9,26 @@ const timeoutMs = 20_000;
 export const archiveAnswerSchema = z.object({
   /** The content of cfha-archive.json. */
   identity: z.string().optional(),
-  /** Undefined if the archive cannot be read. */
-  compressedWal: z.enum(['present', 'absent']).optional(),
   hasBackup: z.boolean(),
 });
 
-/** Returns undefined if the archive has not answered in time. */
-async function findMarks(exec: Exec, archive: string): Promise<{ hasNote: boolean; hasBackup: boolean } | undefined> {
-  const [note, backups] = [`${archive}/${compressionNoteName}`, `${archive}/backups`];
-  const names = ['(', '-name', compressionNoteName, '-o', '-name', 'backup.json', '-type', 'f', ')'];
+/** Returns false also if the archive has not answered in time. */
+export async function hasBackupIn(exec: Exec, archive: string): Promise<boolean> {
+  const backups = `${archive}/backups`;
   const { stdout, failure } = await exec({
-    argv: ['find', '-L', note, backups, '-maxdepth', '2', ...names],
+    argv: ['find', '-L', backups, '-maxdepth', '2', '-name', 'backup.json', '-type', 'f'],
     timeoutMs,
   });
-  if (failure !== undefined) return undefined;
-  const paths = stdout.split('\n');
-  const hasBackup = paths.some((path) => /^\/\d[^/]*\/backup\.json$/.test(path.slice(backups.length)));
-  return { hasNote: paths.includes(note), hasBackup };
-}
-
-export async function hasBackupIn(exec: Exec, archive: string): Promise<boolean> {
-  return (await findMarks(exec, archive))?.hasBackup === true;
+  if (failure !== undefined) return false;
+  return stdout.split('\n').some((path) => /^\/\d[^/]*\/backup\.json$/.test(path.slice(backups.length)));
 }
 
 export async function readArchive(exec: Exec, archive: string): Promise<z.infer<typeof archiveAnswerSchema>> {
-  const [{ code, stdout }, marks] = await Promise.all([
+  const [{ code, stdout }, hasBackup] = await Promise.all([
     exec({ argv: ['head', '-c', '65536', `${archive}/cfha-archive.json`], timeoutMs }),
-    findMarks(exec, archive),
+    hasBackupIn(exec, archive),
   ]);
-  const identity = code === 0 ? stdout : undefined;
-  if (marks === undefined) return { identity, hasBackup: false };
-  const withoutNote = identity === undefined ? undefined : 'absent';
-  return { identity, compressedWal: marks.hasNote ? 'present' : withoutNote, hasBackup: marks.hasBackup };
+  return { identity: code === 0 ? stdout : undefined, hasBackup };
 }
 
 export async function isWritableDirectory(exec: Exec, path: string): Promise<boolean> {

@@ -4,7 +4,7 @@ import { splitCommandLine } from '../../../lib/host/processes/shell.ts';
 import { buildUnprivilegedSandbox } from '../../../lib/host/unit-sandbox.ts';
 import { quoteConfigValue } from '../../../lib/postgres/settings/config-text.ts';
 import { formatUnit, startWithTimers } from '../../../lib/host/system-files/unit-text.ts';
-import { aheadVariable, compressionRecordFile, type Compression } from '../../../meta/wal/archive.ts';
+import { aheadVariable, type Compression } from '../../../meta/wal/archive.ts';
 import type { NodeLayout } from '../../../region/inventory/node-layout.ts';
 import { executablePath } from '../../../region/inventory/paths.ts';
 import type { RegionSpec } from '../../../region/file/schema.ts';
@@ -94,7 +94,7 @@ export const pruneTimerUnit = 'cfha-wal-prune.timer';
 const walConfFile = '/etc/cfha/wal.conf';
 export const pruneServiceFile = '/etc/systemd/system/cfha-wal-prune.service';
 export const pruneTimerFile = `/etc/systemd/system/${pruneTimerUnit}`;
-export const archiveFilePaths = [walConfFile, pruneServiceFile, pruneTimerFile, compressionRecordFile];
+export const archiveFilePaths = [walConfFile, pruneServiceFile, pruneTimerFile];
 
 type ArchiveConfigFile = { path: string; mode: string; owner: string; content: string; description: string };
 
@@ -106,12 +106,6 @@ const file = (path: string, content: string, description: string): ArchiveConfig
   content: `# Written by cfha bootstrap: change the region file, not this one.\n${content}`,
 });
 
-export const compressionRecord = file(
-  compressionRecordFile,
-  '# The WAL archive may have compressed segments. While this file exists, cfha refuses a downgrade to a version that cannot read them.\n',
-  'the record of compressed WAL',
-);
-
 /**
  * Returns the settings of `cfha wal`, and the service and timer that prune the archive. Every node gets these files.
  */
@@ -119,17 +113,14 @@ export function listArchiveConfigFiles(spec: RegionSpec, layout: NodeLayout): re
   const archive = findWalArchive(spec);
   if (archive?.by !== 'cfha') return [];
   return [
-    ...(archive.compression === 'zstd' ? [compressionRecord] : []),
     file(walConfFile, formatWalConf(archive, layout), 'the settings of the WAL archive'),
     file(pruneServiceFile, formatPruneService(archive.directory), 'the service that prunes the WAL archive'),
     file(pruneTimerFile, pruneTimerText, 'the timer that prunes the WAL archive'),
   ];
 }
 
-/** An earlier cfha refuses the key `compression`, so the file has that key only if it is needed. */
 function formatWalConf({ directory, keepDays, compression }: CfhaArchive, { data }: NodeLayout): string {
-  const compressing = compression === 'zstd' ? `compression = ${compression}\n` : '';
-  return `directory = ${directory}\nkeepDays = ${String(keepDays)}\ndata = ${data}\n${compressing}`;
+  return `directory = ${directory}\nkeepDays = ${String(keepDays)}\ndata = ${data}\ncompression = ${compression}\n`;
 }
 
 export const formatPruneService = (directory: string): string =>

@@ -14,7 +14,6 @@ import {
   listProblemsOnNodes,
   listNodeNames,
 } from '../../hosts/goals.ts';
-import { requireCompressionRecord } from './compression-record.ts';
 import { asServiceUserArgv } from '../../database/standby-goals.ts';
 import { buildRepositoryConfiguredGoal, buildStanzaCreatedGoal } from '../repository/goals.ts';
 
@@ -80,9 +79,9 @@ function buildArchiveConfiguredGoal(context: RegionContext, { directory }: CfhaA
  * The goal that the WAL archive has the system identifier of the region's PostgreSQL, and that all nodes see the same
  * directory. `cfha wal init` writes that identifier and an id of the archive into cfha-archive.json.
  */
-function buildArchiveReadyGoal(context: RegionContext, { directory, compression }: CfhaArchive): Goal {
-  const [{ spec }, { first }] = [context, context.layout];
-  const record = requireCompressionRecord(context, compression);
+function buildArchiveReadyGoal(context: RegionContext, { directory }: CfhaArchive): Goal {
+  const { spec } = context;
+  const { first } = context.layout;
   const marked = (facts: Facts) => getHostFacts(facts, first.name).archive;
   const ofFirst = (facts: Facts): string[] => {
     const { archive, data } = getHostFacts(facts, first.name);
@@ -103,7 +102,7 @@ function buildArchiveReadyGoal(context: RegionContext, { directory, compression 
   return {
     id: 'archive/ready',
     title: `${directory} is the region’s WAL archive, the same one on all nodes`,
-    lacks: (facts) => [...ofFirst(facts), ...ofOthers(facts), ...record.lacks(facts)],
+    lacks: (facts) => [...ofFirst(facts), ...ofOthers(facts)],
     commands: (facts) =>
       marked(facts) === undefined
         ? [
@@ -113,7 +112,7 @@ function buildArchiveReadyGoal(context: RegionContext, { directory, compression 
               run: asServiceUserArgv(executablePath, 'wal', 'init'),
             },
           ]
-        : record.commands(facts),
+        : [],
   };
 }
 

@@ -39,13 +39,6 @@ export function findUnreachedGoals<F>(goals: readonly Goal<F>[], facts: F): Unre
     .filter(({ lacks }) => lacks.length > 0);
 }
 
-/** Tells the administrator of newer defaults, if there are any. */
-export function printOffers({ printer, file }: BootstrapRequest, offers: readonly Pick<PlannedGoal, 'goal'>[]): void {
-  if (offers.length === 0) return;
-  const ids = offers.map(({ goal }) => goal.id).join(', ');
-  printer.hint(`This cfha has newer defaults (${ids}), which are optional: see cfha apply ${quoted(file.name)} --plan`);
-}
-
 /** Prints the commands that cfha bootstrap would run, and how the CIB would change. Changes nothing. */
 export async function printPlan<F extends Facts>(
   { request, context, hosts }: BootstrapRunContext,

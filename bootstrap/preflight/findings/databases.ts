@@ -24,7 +24,7 @@ export function listApplicationNotes(context: RegionContext, facts: Facts): Mess
 }
 
 /** Returns a note if ManageIQ's owner is no superuser, until the region file decides about that. */
-export function listOwnerNotes({ spec }: RegionContext, { hosts }: Facts): Message[] {
+function listOwnerNotes({ spec }: RegionContext, { hosts }: Facts): Message[] {
   const { application, database } = spec.postgres;
   if (application !== 'manageiq' || findOwnerSuperuserKey(spec) !== undefined) return [];
   const lacksRight = ({ server }: HostFacts): boolean =>

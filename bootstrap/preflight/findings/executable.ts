@@ -1,6 +1,6 @@
 // Findings about the cfha that a run would replace on a node: its version, its state format, and its package. The state
 // format is the version number of the attributes and files that cfha leaves on a node.
-import { isNewerBuild, readableStateFormat, type Build } from '../../../meta/program-version.ts';
+import { isNewerBuild, type Build } from '../../../meta/program-version.ts';
 import type { RegionContext } from '../../context.ts';
 import { executablePath } from '../../../region/inventory/paths.ts';
 import type { Facts } from '../../look/facts.ts';
@@ -40,7 +40,7 @@ export function listExecutableFindings(
   // A downgrade is forbidden if the installed cfha writes its attributes and files in a newer format, which this cfha
   // could misread. EXECUTABLE_PACKAGED is then left out, because that warning would advise installing this older cfha
   // as a package.
-  const readable = Math.max(own.stateFormat, readableStateFormat);
+  const readable = own.stateFormat;
   if (build.stateFormat > readable)
     return [{ code: 'STATE_FORMAT_NEWER', host, found: build.name, format: build.stateFormat, readable }];
   return isNewerBuild(build, own)

@@ -35,6 +35,7 @@ export function listHostFindings(
     ...(survey.machine === getOwn(unameMachineByArch, arch)
       ? []
       : [{ code: 'MACHINE_DIFFERS', host, machine: survey.machine } as const]),
+    ...(survey.tooOldCfha === undefined ? [] : [{ code: 'CFHA_TOO_OLD', host, found: survey.tooOldCfha } as const]),
     ...(missing.length === 0 ? [] : [buildMissingProgramsFinding(host, missing)]),
     ...listSystemFindings(host, survey),
     ...(spec.pair === undefined ? listNonAsciiFindings(host, survey, spec) : []),

@@ -57,7 +57,7 @@ async function addMemory(
   { hosts, name }: { hosts: Hosts; name: string },
   survey: Survey,
 ): Promise<Survey> {
-  if (postgres.memory !== 'auto' || !survey.root) return survey;
+  if (postgres.memory !== 'auto' || !survey.root || survey.tooOldCfha !== undefined) return survey;
   try {
     return { ...survey, memory: await askNode(hosts, name, memoryCall, { data: postgres.data }) };
   } catch (error) {

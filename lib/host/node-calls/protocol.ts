@@ -16,7 +16,7 @@ export const ownBuild = 'own';
 /** The name of the bundle that has all calls. Its hash identifies a build, on every architecture. */
 export const callBundleName = 'node-call.cjs';
 
-/** The exit code of a cfha of another build, as that of an earlier cfha which knows no node calls. Nothing has run. */
+/** The exit code of a cfha of another build. Nothing has run. */
 export const otherBuildCode = 2;
 
 /** Returns -1 for a command that is no node call. */

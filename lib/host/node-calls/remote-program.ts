@@ -4,6 +4,7 @@
 import { statSync } from 'node:fs';
 import { machine } from 'node:os';
 import { executablePath } from '../../../meta/executable-path.ts';
+import { describeTooOldBuild, findTooOldBuild, oldHostRemedy } from '../../../meta/program-version.ts';
 import { formatSize } from '../../units/size.ts';
 import type { Argv, Result, Command, Exec } from '../processes/exec.ts';
 import type { LockHolderStartResult } from '../processes/long-running.ts';
@@ -27,7 +28,8 @@ const installedProgram: Argv = ['sh', '-c', '[ -O "$0" ] || exit 127; exec "$0" 
 /** The folders are tried in this order. `test -x` fails on a file system that is mounted with noexec. */
 const copyFolders = ['/var/tmp', '/run', '/tmp', '/usr/sbin'] as const;
 
-const [otherMachineCode, noFolderCode] = [3, 4];
+const otherMachineCode = 3;
+const noFolderCode = 4;
 
 // The empty line ends what the start-up file of a login shell has printed.
 const holderScript = `bytes=$1; [ "$(uname -m)" = "$2" ] || { uname -m; exit ${otherMachineCode}; }
@@ -83,6 +85,10 @@ export function addNodeCalls(host: string, connection: Connection): Exec {
 }
 
 async function placeCopy(host: string, connection: Connection, executable: string): Promise<Copy | Result> {
+  // Every command that works on a host with another build passes here, before its first change.
+  const installed = await connection.exec({ argv: [...installedProgram, '--version'], timeoutMs: 60_000 });
+  const tooOld = findTooOldBuild(installed.stdout.trimEnd().split('\n').at(-1) ?? '');
+  if (tooOld !== undefined) return refuse(host, `${describeTooOldBuild(tooOld)}. ${oldHostRemedy}`);
   // The copy takes at most half of the free space, which the host's own programs need too.
   const size = 2 * statSync(executable).size;
   const holder = await connection.hold(['sh', '-c', holderScript, 'cfha', String(size), machine(), ...copyFolders]);

@@ -1,5 +1,6 @@
 // The end of a relay on the administrator's host: a connection to one node, which changes nothing until it gets a
 // command.
+import { oldHostRemedy } from '../../../meta/program-version.ts';
 import { describeCaller } from '../login/caller.ts';
 import type { Invocation } from '../processes/exec.ts';
 import { startConversation, type Conversation } from '../processes/long-running.ts';
@@ -63,8 +64,8 @@ function send(node: Conversation, message: CallerMessage): void {
 }
 
 function describeEarlyEnd(code: number | undefined, errors: string): string {
-  if (code === 2)
-    return 'its cfha is too old for commands from another host. Run cfha upgrade-cfha, or log in to the node';
+  // The exit code for an unknown command.
+  if (code === 2) return `its cfha is too old. ${oldHostRemedy}`;
   return describeSshErrors(errors);
 }
 

@@ -6,6 +6,8 @@ import { parseJson } from '../../json.ts';
 const greetingSchema = z.object({
   /** The name of the node's cluster; empty without one. */
   region: z.string(),
+  /** That of the node's cfha. Release 1.3.0 sends none. */
+  version: z.string().optional(),
   /** Empty while Pacemaker does not answer. */
   node: z.string(),
   /** `standby`: the first one that streams. */

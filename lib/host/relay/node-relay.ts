@@ -1,11 +1,13 @@
 // Opens a relay to a node of a region file or a sites file.
+import { describeTooOldBuild, findTooOldBuild, oldHostRemedy } from '../../../meta/program-version.ts';
 import { resolveSshFiles } from '../connections.ts';
 import { isOwnAddress } from '../network/own-addresses.ts';
-import type { Argv } from '../processes/exec.ts';
+import type { Argv, Invocation } from '../processes/exec.ts';
+import { localExec } from '../processes/local.ts';
 import { remoteArgv, sshCommand, stretchSshLimits, type SshSettings } from '../ssh/ssh.ts';
 import { chooseLogin } from '../ssh/login-choice.ts';
 import type { Dialogue } from '../terminal.ts';
-import { openRelay, type Relay } from './caller-end.ts';
+import { openRelay, type Relay, type Reply } from './caller-end.ts';
 
 /** `timeout`: the seconds of `--timeout`. */
 type NodeLogin = Readonly<{
@@ -38,7 +40,7 @@ export function openNodeRelay(
       if ('problem' in login) return login;
       if (closed.signal.aborted) return { problem: 'the connection was closed' };
       relay = openRelay(sshCommand(login, 'none', remoteArgv(login.user, { argv })), dialogue, timeout);
-      return relay.reply;
+      return refuseOldNode(relay.reply, sshCommand(login, 'none', remoteArgv(login.user, { argv: [argv[0], '--version'] })));
     }),
     run: async (args) => relay?.run(args),
     close: () => {
@@ -46,4 +48,13 @@ export function openNodeRelay(
       relay?.close();
     },
   };
+}
+
+/** A greeting without a version may also be that of a release that is too old, so `versionCommand` asks the node. */
+async function refuseOldNode(replied: Promise<Reply>, versionCommand: Invocation): Promise<Reply> {
+  const reply = await replied;
+  if ('problem' in reply || reply.version !== undefined) return reply;
+  const { stdout } = await localExec({ ...versionCommand, timeoutMs: 10_000 });
+  const tooOld = findTooOldBuild(stdout.trimEnd().split('\n').at(-1) ?? '');
+  return tooOld === undefined ? reply : { problem: `${describeTooOldBuild(tooOld)}. ${oldHostRemedy}` };
 }

@@ -27,7 +27,7 @@ export type WorkFacts = Readonly<{
   losses?: readonly Loss[] | undefined;
 }>;
 
-/** A node with an older cfha is left out. */
+/** A node that has published no record is left out. */
 export function listNodeChanges(measurements: Measurements): readonly (NodeChanges & { readonly node: string })[] {
   return Object.entries(measurements).flatMap(([node, entries]) => {
     const value = schema.safeParse(getOwn(entries, changesTopic.name)?.value).data;

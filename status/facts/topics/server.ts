@@ -25,8 +25,8 @@ export type Defect = z.infer<typeof defectSchema>;
 
 const schema = z.object({
   defects: z.array(defectSchema),
-  /** Relative defects that cfha 1.1.0 does not measure. They are compared only with a primary that has this key. */
-  weaknesses: z.array(defectSchema).optional(),
+  /** Settings that are defects only where the primary has better ones. */
+  weaknesses: z.array(defectSchema),
   /** The versions of the libraries by which the databases sort text. */
   sorting: recordOf(z.string()),
   /** The rules of pg_hba.conf for clients on other hosts, in their order. */

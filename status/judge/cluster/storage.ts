@@ -60,7 +60,7 @@ function advisePrimary(facts: StorageFacts, primary: NodeView, seconds: number):
 
 /** A file system that is read-only outside the guard's sandbox too is DISK_READ_ONLY, whose remedy comes first. */
 function adviseOnSandbox(node: string): Remedy {
-  return act(`cfha watcher --install, on ${node}. If this stays, add that directory to ReadWritePaths of the service`);
+  return act(`add that directory to ReadWritePaths of cfha’s service on ${node}`);
 }
 
 function judgeReport({ name: node }: NodeView, report: StorageCondition): readonly Problem[] {

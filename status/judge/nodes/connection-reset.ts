@@ -7,7 +7,7 @@ import { connectionResetTopic as topic } from '../../facts/topics/connection-res
 import { act, type Warning } from '../finding.ts';
 import { readValue, type Servers } from '../servers/members.ts';
 
-/** A node with an earlier cfha, or with the reset turned off, is silent without a fault. */
+/** A node with the reset turned off is silent without a fault. */
 export function findResetWarnings(servers: Servers): readonly Warning[] {
   const isListening = (name: string): boolean =>
     servers.members.some((one) => isSameNode(one.name, name) && readValue(servers, one, topic) !== undefined);

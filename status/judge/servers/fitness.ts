@@ -19,8 +19,8 @@ export const compareDefects: Comparison<{ readonly defects: readonly Defect[] }>
     .filter(({ says, relative }) => relative !== true || !primary.defects.some((one) => one.says === says))
     .map(({ code, says, todo }) => ({ code, node, answer: 'no', says: `on ${node}, ${says}`, todo: act(todo, node) }));
 
-const compareWeaknesses: Comparison<ServerFitness> = ({ node, weaknesses = [] }, primary, remedies) =>
-  compareDefects({ node, defects: weaknesses }, { ...primary, defects: primary.weaknesses ?? weaknesses }, remedies);
+const compareWeaknesses: Comparison<ServerFitness> = ({ node, weaknesses }, primary, remedies) =>
+  compareDefects({ node, defects: weaknesses }, { ...primary, defects: primary.weaknesses }, remedies);
 
 /** A clone repairs only what the primary has intact. */
 const compareDatabases: Comparison<ServerFitness> = ({ node, unopenable = [] }, primary, { clone }) =>

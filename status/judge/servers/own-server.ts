@@ -30,7 +30,7 @@ export function findProblemsOfServers(facts: OwnServerFacts & Servers): readonly
       code: one.code,
       node: member.name,
       answer: 'unsure',
-      // The published words are those of cfha 1.1.0.
+      // The node has worded the finding for itself.
       says: one.says.replace('unsure: ', '').replace(/this (node|standby)/, member.name),
       todo: act(one.todo.replace('here:', `on ${member.name}:`)),
     })),

@@ -1,10 +1,8 @@
 // Asks all nodes of a region for their status over ssh, and selects the worst report.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { askPatiently, type Patience } from '../../../lib/command/patience.ts';
+import { askPatiently } from '../../../lib/command/patience.ts';
 import { findLastLine, type Hosts } from '../../../lib/host/hosts.ts';
 import { stoppedRegionMessage } from '../../../lib/pacemaker/stop-record.ts';
-import { parseStatusJson } from '../../report/status-object.ts';
-import { formatStatus } from '../status-text.ts';
 import {
   parseObject,
   type NodeReport,
@@ -31,21 +29,7 @@ export function createSshRegion(
   nodes: Hosts & { readonly region: string },
   question: StatusQuestion = {},
 ): RemoteRegion {
-  // An older node does not know --verbose, but its JSON has the evidence.
-  const query = async (json: boolean): Promise<RemoteAnswer> =>
-    (question.verbose === true && !json ? formatEvidence(await queryNodes(nodes, true, question)) : undefined) ??
-    queryNodes(nodes, json, question);
-  return { name: nodes.region, query };
-}
-
-/** Returns undefined for the status of a move, which has no evidence. */
-function formatEvidence(answer: RemoteAnswer): RemoteAnswer | undefined {
-  if ('problem' in answer) return answer;
-  if ('move' in parseObject(answer.stdout)) return undefined;
-  const status = parseStatusJson(answer.stdout);
-  return status === undefined
-    ? { code: 1, problem: `${answer.node}: cfha status printed no report`, slow: false }
-    : { ...answer, stdout: formatStatus(status, { verbose: true }) };
+  return { name: nodes.region, query: (json) => queryNodes(nodes, json, question) };
 }
 
 /** True if the report names only the code of a problem whose details another node has. */
@@ -69,12 +53,13 @@ function readReport(node: string, answer: Awaited<ReturnType<typeof askPatiently
  * Queries all nodes at the same time, and returns the worst report. Among equals, the order of the answers does not
  * matter.
  */
-async function queryNodes({ names, run }: Hosts, json: boolean, patience: Patience): Promise<RemoteAnswer> {
-  const call = { argv: ['cfha', 'status', ...(json ? ['--json'] : [])], timeoutMs: answerTimeoutMs } as const;
+async function queryNodes({ names, run }: Hosts, json: boolean, question: StatusQuestion): Promise<RemoteAnswer> {
+  const textOptions = question.verbose === true ? ['--verbose'] : [];
+  const call = { argv: ['cfha', 'status', ...(json ? ['--json'] : textOptions)], timeoutMs: answerTimeoutMs } as const;
   const [reports, silences]: [NodeReport[], Silence[]] = [[], []];
   const enough = Promise.withResolvers<undefined>();
   const ask = async (host: string): Promise<void> => {
-    const answer = readReport(host, await askPatiently({ run, host }, call, patience));
+    const answer = readReport(host, await askPatiently({ run, host }, call, question));
     if ('problem' in answer) return void silences.push(answer);
     reports.push(answer);
     if (!needsAllReports(answer)) enough.resolve(sleep(answer.code === 4 ? 0 : extraWaitMs, undefined, { ref: false }));

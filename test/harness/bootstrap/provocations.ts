@@ -775,6 +775,7 @@ export const ofPlannedChanges = ['UNLOGGED_EMPTIED'] as const;
 
 /** Findings about another version of cfha: provoked in test/suites/packages/. */
 export const ofUpgrade = [
+  'CFHA_TOO_OLD',
   'DOWNGRADE',
   'EXECUTABLE_PACKAGED',
   'STATE_FORMAT_NEWER',

@@ -62,6 +62,11 @@ const hosts: readonly (readonly [name: string, setUp: string, work: (host: Host)
   ['the installed cfha of this build answers', install, countCopies(0)],
   ['root does not run an installed cfha of another owner', `${install}; chown 1 /usr/sbin/cfha`, countCopies(1)],
   [
+    'a host with a release before 1.3.0 says so',
+    `echo 'echo "cfha 1.2.0 (commit 0a1b)"; exit 2' >/usr/sbin/cfha; chmod 755 /usr/sbin/cfha`,
+    (host) => rejects(measure(host), /db1: the installed cfha 1\.2\.0 .* is too old.*Install cfha 1\.3\.0 first/),
+  ],
+  [
     'a host without room says so',
     emptyFolders('size=1m', '/var/tmp', '/run', '/tmp', '/usr/sbin'),
     (host) => rejects(measure(host), /cfha cannot run on db1: none of \/var\/tmp.* has [\d.]+ MB of room/),

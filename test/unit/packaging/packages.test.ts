@@ -3,7 +3,7 @@ import { describe, expect, it, test } from '@jest/globals';
 import { agentAliasPath, agentPath, executablePath } from '../../../region/inventory/paths.ts';
 import { beforeRemovalScript, listPackagedFiles, formatVersion } from '../../../packaging/package-contents.ts';
 import { listPackageFolders } from '../../../packaging/build-record.ts';
-import { formatControlFile, postrmScript, prermScript } from '../../../packaging/deb.ts';
+import { formatControlFile, postrmScript, preinstScript, prermScript } from '../../../packaging/deb.ts';
 import { formatSpecFile } from '../../../packaging/rpm.ts';
 
 const folders: Readonly<Record<string, readonly string[]>> = {
@@ -70,18 +70,27 @@ describe('a package', () => {
   });
 });
 
-describe('after dpkg has unpacked another version', () => {
-  // The script gets the record's place, and a command in place of the unpacked cfha.
+describe('the oldest version', () => {
   it.each([
-    ['cfha 1.0.0 (commit 0a1b, state format 1, Node v26.1.0)', '/', 1],
-    ['cfha 0.1.0 (commit 0a1b, Node v26.1.0)', '/', 1],
-    ['cfha 1.1.0 (commit 0a1b, state format 2, Node v26.1.0)', '/', 0],
-    ['cfha 1.0.0 (commit 0a1b, state format 1, Node v26.1.0)', '/nonexistent', 0],
-  ])('%s, with the record of compressed WAL at %s', (version, record, code) => {
-    const input = postrmScript
-      .replace('/etc/cfha/wal-compressed', record)
-      .replace('/usr/sbin/cfha', `echo '${version}'`);
-    expect(spawnSync('sh', ['-s', 'upgrade', '1.0.0'], { input }).status).toBe(code);
+    ['1.2.0+git20270104000000.0a1b', 1],
+    ['1.3.0', 0],
+  ])('decides about a downgrade to %s', (version, code) => {
+    expect(spawnSync('sh', ['-s', 'upgrade', version], { input: postrmScript }).status).toBe(code);
+  });
+
+  // The script gets a command in place of the installed cfha.
+  it.each([
+    ['echo cfha 0.9.0', 1],
+    ['echo cfha 1.2.0+git20270104000000.0a1b', 1],
+    ['echo cfha 1.3.0', 0],
+    ['echo cfha 1.3.0+git20270108000000.0a1b', 0],
+    ['echo cfha 1.10.0', 0],
+    ['/nonexistent', 0],
+  ])('decides about an installation over: %s', (installed, code) => {
+    const input = preinstScript.replace(executablePath, installed);
+    const { status, stderr } = spawnSync('sh', ['-s', 'upgrade'], { input, encoding: 'utf8' });
+    expect(status).toBe(code);
+    expect(stderr.includes('Install cfha 1.3.0 first')).toBe(code === 1);
   });
 });
 

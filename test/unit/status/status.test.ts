@@ -364,9 +364,6 @@ describe('cfha status --json', () => {
 describe('what an agent told', () => {
   it.each([
     ['[LOCKED] words', 'LOCKED', 'words'],
-    ['words of before [LOCKED]', 'LOCKED', 'words of before'],
-    ['words that were cut [HANDOVER_IN', 'HANDOVER_INCOMPLETE', 'words that were cut'],
-    ['words that were cut [REJOIN', undefined, 'words that were cut'],
     ['[NEWER_CODE] words', undefined, 'words'],
     ['no code', undefined, 'no code'],
     ['an [array', undefined, 'an [array'],

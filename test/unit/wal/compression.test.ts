@@ -3,7 +3,6 @@ import { existsSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from '@jest/globals';
 import type { Compression } from '../../../meta/wal/archive.ts';
-import { removeOutdatedCompressionNote } from '../../../wal/archive-changes.ts';
 import { listArchive } from '../../../wal/archive-contents/listing.ts';
 import { listReadableSegments } from '../../../wal/archive-contents/reach.ts';
 import { archiveFile } from '../../../wal/archive.ts';
@@ -69,25 +68,6 @@ it('a truncated file is no readable segment, is not restored, and does not count
   expect(countReadable()).toBe(0);
   expect(restore()).toEqual({ code: 255, says: expect.stringContaining('damaged: the compressed file has 70 bytes') });
   expect(archive('zstd')).toEqual({ code: 1, says: expect.stringContaining('Move that file out of the archive') });
-});
-
-it('the archive has its note as long as it has a compressed segment', () => {
-  const hasNote = (): boolean => {
-    removeOutdatedCompressionNote(at.directory);
-    return existsSync(stored('cfha-compressed'));
-  };
-  archive('zstd');
-  expect(hasNote()).toBe(true);
-  rmSync(stored());
-  archive('none');
-  expect(hasNote()).toBe(false);
-});
-
-it('the archive keeps its note while a segment is not provably plain', () => {
-  archive('zstd');
-  writeFileSync(stored(), readFileSync(stored()).fill(0, 0, 4));
-  removeOutdatedCompressionNote(at.directory);
-  expect(existsSync(stored('cfha-compressed'))).toBe(true);
 });
 
 it.each([

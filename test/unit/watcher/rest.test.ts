@@ -101,7 +101,7 @@ describe('the status', () => {
     ['writes nothing soon after a question', ['attentive'], 60_000, 0, 1],
     ['renews the question before the nodes rest again', ['attentive'], 250_000, 1, 1],
     ['trusts no question from the future', ['attentive'], -3_600_000, 1, 1],
-    ['does not ask an older cfha', [undefined], undefined, 0, 1],
+    ['does not ask a node without a pace', [undefined], undefined, 0, 1],
   ])('%s', async (...[, paces, askedAgoMs, asks, readings]) => {
     expect(await wake(paces, askedAgoMs)).toEqual({ asks, readings });
   });

@@ -10,7 +10,6 @@ import { findUser } from '../../../lib/host/identity.ts';
 import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
 import { runChecked, succeeds } from '../../../lib/host/processes/checked.ts';
 import { OperationalError, type Exec } from '../../../lib/host/processes/exec.ts';
-import { compressionRecordFile } from '../../../meta/wal/archive.ts';
 import { watcherStateDirectory } from '../../../meta/watcher.ts';
 import { agentAliasPath, agentPath, executablePath, routesUnitPath } from '../../../region/inventory/paths.ts';
 import { savedCibFile } from '../../../lib/pacemaker/cib/file.ts';
@@ -64,8 +63,8 @@ export const removeFilesCall = defineNodeCall({
   request: z.object({ files: z.array(z.string()) }),
   answer: z.void(),
   run: async ({ files }, { exec }) => {
-    const settings = listMatching('/etc/cfha', /^(fencing.*[.-]password|feed-service\..*|wal\.conf)$/);
-    const state = [compressionRecordFile, '/var/lib/cfha/cfpgsql', watcherStateDirectory];
+    const settings = listMatching('/etc/cfha', /^(fencing.*[.-]password|feed-service\..*|wal\.conf|wal-compressed)$/);
+    const state = ['/var/lib/cfha/cfpgsql', watcherStateDirectory];
     await remove(exec, [...files, ...settings, ...state, '/var/lib/pcsd/known-hosts', '/var/lib/pcsd/pcs_users.conf']);
     await runChecked(exec, ['usermod', '--password', '!', 'hacluster']);
     if ((await findUser('cfha_health', exec)) !== undefined) await runChecked(exec, ['userdel', 'cfha_health']);

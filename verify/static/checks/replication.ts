@@ -187,13 +187,4 @@ export const replicationChecks: readonly RegionCheck[] = [
         : failIfProblems(drift, 'no drift'),
     remedy: 'run cfha apply REGION --plan, then without --plan; or change the region file',
   },
-  {
-    code: 'NEWER_DEFAULTS',
-    severity: 'advice',
-    asks: 'region',
-    says: 'the region has the defaults of this version of cfha',
-    source: 'docs/operate/upgrade.md',
-    judge: ({ offers = [] }) => failIfProblems(offers, 'no newer default'),
-    remedy: 'the region works as before; cfha apply REGION --plan shows the changes, and whether they need a restart',
-  },
 ];

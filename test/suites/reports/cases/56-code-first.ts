@@ -16,19 +16,15 @@ export const cases: readonly FunctionCase[] = [
     number: 56,
     kind: 10,
     setup: 'function',
-    title: 'the code comes first, and cfha reads it there and where agents before had it',
+    title: 'the code comes first, and cfha reads it there',
     play: () => {
       const cut = formatExitReason(long);
       expect(
         formatReason(long).length > maxExitReasonBytes && cut.startsWith('[HANDOVER_INCOMPLETE] '),
         `it is kept as ${cut}`,
       );
-      for (const code of Object.keys(reasons)) {
+      for (const code of Object.keys(reasons))
         expect(parseExitReason(`[${code}] words`).code === code, `${code} is not read at the beginning`);
-        expect(parseExitReason(`words [${code}]`).code === code, `${code} is not read at the end`);
-      }
-      const former = parseExitReason('db1 can start without loss [HANDOVER_IN');
-      expect(former.code === 'HANDOVER_INCOMPLETE', `a code that was cut is read as ${former.code ?? 'none'}`);
       return Promise.resolve(cut);
     },
   },

@@ -1,8 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { withSizeAndHash } from '../../../../bootstrap/context.ts';
-import type { HostFacts } from '../../../../bootstrap/look/facts.ts';
 import {
-  compressionRecord,
   formatArchiveSettings,
   listArchiveConfigFiles,
 } from '../../../../bootstrap/backup/archive/files.ts';
@@ -109,39 +106,10 @@ describe('an administrator’s own commands', () => {
   });
 });
 
-describe('the record of compressed WAL', () => {
-  const compressing = aContext(aSpec(withArchive({ directory: '/srv/wal', compression: 'zstd' })));
-
-  /**
-   * Bootstraps a region whose archive then has, or lacks, compressed segments. Returns whether each node has the
-   * record.
-   */
-  async function listRecords(context: typeof shared, compressedWal: HostFacts['compressedWal'], hasRecord: boolean) {
-    const hosts = new PretendHosts(context);
-    await run(context, hosts);
-    for (const host of Object.values(hosts.hosts)) {
-      host.compressedWal = compressedWal;
-      if (hasRecord) host.files = { ...host.files, [compressionRecord.path]: withSizeAndHash(compressionRecord) };
-    }
-    expect(await run(context, hosts)).toMatchObject({ ended: 'done' });
-    return Object.values(hosts.hosts).map(({ files }) => Object.hasOwn(files, compressionRecord.path));
-  }
-
-  it('is written before the setting that compresses', () => {
-    const [record, conf] = listArchiveConfigFiles(compressing.spec, compressing.layout);
-    expect(record).toBe(compressionRecord);
-    expect(parseWalSettings(conf?.content ?? '').compression).toBe('zstd');
-  });
-
-  it.each<[string, typeof shared, HostFacts['compressedWal'], boolean, boolean]>([
-    ['stays while the region compresses', compressing, 'absent', true, true],
-    ['stays while old segments are compressed', shared, 'present', true, true],
-    ['stays while the archive cannot be read', shared, undefined, true, true],
-    ['comes with an archive that another region has compressed', shared, 'present', false, true],
-    ['goes with the last compressed segment', shared, 'absent', true, false],
-  ])('%s', async (_, ...[context, compressedWal, before, after]) =>
-    expect(await listRecords(context, compressedWal, before)).toEqual([after, after]),
-  );
+it.each(['none', 'zstd'])('the nodes get the compression %s', (compression) => {
+  const { spec, layout } = aContext(aSpec(withArchive({ directory: '/srv/wal', compression })));
+  const [conf] = listArchiveConfigFiles(spec, layout);
+  expect(parseWalSettings(conf?.content ?? '').compression).toBe(compression);
 });
 
 describe('what is wrong between the keys', () => {

@@ -24,7 +24,6 @@ import { toHostFacts } from '../../../../bootstrap/look/facts-reader.ts';
 import { hashExecutable } from '../../../../bootstrap/look/files.ts';
 import { readArchive } from '../../../../bootstrap/backup/archive/facts.ts';
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
-import { compressionNoteName } from '../../../../meta/wal/archive.ts';
 
 const uid = 65534;
 let folder = '';
@@ -167,12 +166,12 @@ asRoot.it('the executable is hashed again only after a change', async () => {
   expect(await hashExecutable(file, known)).toMatchObject({ sha256: hashText('longer than before') });
 });
 
-asRoot.it('an archive shows its identity, its note of compression and its backups', async () => {
+asRoot.it('an archive shows its identity and its backups', async () => {
   const read = () => readArchive(createSpawnExec(), data);
   expect(await read()).toEqual({ hasBackup: false });
   writeFileSync(join(data, 'cfha-archive.json'), '{}');
   mkdirSync(join(data, 'backups/2027'), { recursive: true });
-  expect(await read()).toEqual({ identity: '{}', compressedWal: 'absent', hasBackup: false });
-  for (const name of [compressionNoteName, 'backups/2027/backup.json']) writeFileSync(join(data, name), '');
-  expect(await read()).toEqual({ identity: '{}', compressedWal: 'present', hasBackup: true });
+  expect(await read()).toEqual({ identity: '{}', hasBackup: false });
+  writeFileSync(join(data, 'backups/2027/backup.json'), '');
+  expect(await read()).toEqual({ identity: '{}', hasBackup: true });
 });

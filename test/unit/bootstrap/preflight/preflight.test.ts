@@ -43,6 +43,7 @@ describe('a host', () => {
     ['with the name of the other node', { name: 'db2.example.com' }, ['WRONG_NAME']],
     ['with a name of its own', { name: 'db9' }, ['NAME_DIFFERS']],
     ['of another kind', { machine: 'aarch64' }, ['MACHINE_DIFFERS']],
+    ['with cfha 1.2.0', { tooOldCfha: '1.2.0 (commit 0a1b)' }, ['CFHA_TOO_OLD']],
     ['without programs', { programs: ['pcs'] }, ['HOST_PROGRAM_MISSING']],
     ['of another family', { family: 'other', system: 'arch ' }, ['SYSTEM_UNKNOWN']],
     ['with a pcs of EL 7', { versions: { ...aSurvey.versions, pcs: '0.9.169' } }, ['SYSTEM_TOO_OLD']],

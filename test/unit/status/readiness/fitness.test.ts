@@ -37,6 +37,7 @@ describe('a standby, compared with its primary', () => {
   const fit: ServerFitness = {
     defects: [],
     sorting: { glibc: '2.28' },
+    weaknesses: [],
     rules: [[1, 'a']],
     unloaded: false,
     pending: [],
@@ -50,9 +51,8 @@ describe('a standby, compared with its primary', () => {
     ['SOFTWARE_MISSING', lacks(true), {}],
     ['', lacks(true), lacks(true)],
     ['SOFTWARE_MISSING', lacks(false), lacks(false)],
-    ['SETTINGS_UNFIT', lax, { weaknesses: [] }],
+    ['SETTINGS_UNFIT', lax, {}],
     ['', lax, lax],
-    ['', lax, {}],
     ['COLLATIONS_DIFFER', { sorting: { glibc: '2.34' } }, {}],
     ['SETTINGS_UNFIT', { rules: [] }, {}],
     [

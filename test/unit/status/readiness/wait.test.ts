@@ -109,7 +109,5 @@ it('adds to a wait only a remedy that is due now', () => {
     actIfLasting('restart it'),
     act('if the disk is full, free space'),
   ].map((remedy) => ({ remedy, todo: formatRemedy(remedy) }));
-  const ofOlderNode = remedies.map(({ todo }) => ({ todo }));
-  for (const findings of [remedies, ofOlderNode])
-    expect(selectAdvice(findings)).toBe('wait: a step advances. Besides: if the disk is full, free space');
+  expect(selectAdvice(remedies)).toBe('wait: a step advances. Besides: if the disk is full, free space');
 });

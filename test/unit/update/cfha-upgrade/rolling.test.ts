@@ -6,7 +6,7 @@ import { listGoals } from '../../../../bootstrap/plan.ts';
 import { listExecutableFindings } from '../../../../bootstrap/preflight/findings/executable.ts';
 import { listUpgradeGoals, listUpgradeObstacles } from '../../../../update/cfha-upgrade/goals.ts';
 import { hashText } from '../../../../lib/host/files/transfer.ts';
-import { formatVersionLine, parseVersionLine } from '../../../../meta/program-version.ts';
+import { findTooOldBuild, formatVersionLine, parseVersionLine } from '../../../../meta/program-version.ts';
 import { describeRegionRollout } from '../../../../update/cfha-upgrade/rolling.ts';
 import { upgradeHosts } from '../../../../update/cfha-upgrade/rollout.ts';
 import { aContext, aSpec, PretendHosts, three } from '../../bootstrap/pretend-hosts.ts';
@@ -123,8 +123,7 @@ describe('the installed cfha', () => {
     ['an earlier version with a later commit', format('1.8.5', 21), undefined, []],
     ['an earlier commit', format('1.9.0', 19), undefined, []],
     ['another build of the same commit', format('1.9.0', 20), undefined, []],
-    ['a build without a time and a format', 'cfha 1.9.0 (commit 0a1b, Node v26.1.0)', undefined, []],
-    ['a lower format', format('1.0.0', 19, 1), undefined, []],
+    ['a lower format', format('1.3.0', 19, 1), undefined, []],
     ['a broken file', '', undefined, []],
     ['a later commit', format('1.9.0', 21), undefined, ['DOWNGRADE']],
     ['a later version with an earlier commit', format('1.10.0', 19), undefined, ['DOWNGRADE']],
@@ -141,13 +140,14 @@ describe('the installed cfha', () => {
     expect(found.map(({ code }) => code)).toEqual(codes);
   });
 
-  it('has format 2 only with compressed WAL, and this cfha may replace it from a host without', () => {
-    const [plain, compressed] = [false, true].map((hasCompressedWal) =>
-      parseVersionLine(formatVersionLine('v26.1.0', { hasCompressedWal })),
-    );
-    expect([plain?.stateFormat, compressed?.stateFormat]).toEqual([1, 2]);
-    expect(listExecutableFindings('db1', { build: compressed, installer: undefined }, plain)).toEqual([]);
-  });
+  it.each([
+    ['cfha 0.1.0 (commit 0a1b, Node v26.1.0)', '0.1.0 (commit 0a1b)'],
+    [format('1.2.0+git20270104', 21), '1.2.0+git20270104 (commit 0a1b+changes)'],
+  ])('is refused as %s', (line, name) => expect(findTooOldBuild(line)).toBe(name));
+
+  it.each([format('1.3.0', 10), format('1.10.0', 21), format('2.0.0', 21), ''])('is admitted as "%s"', (line) =>
+    expect(findTooOldBuild(line)).toBeUndefined(),
+  );
 
   it('prints a version that it can parse', () => {
     expect(parseVersionLine(formatVersionLine('v26.1.0'))).toMatchObject({

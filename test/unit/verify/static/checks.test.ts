@@ -122,7 +122,6 @@ const others = {
     { nodes: two({ copyObstacle: '/data/pg_wal is a link' }) },
     recorded.replace('name="rejoin" value="rewind"', 'name="rejoin" value="rewind,clone"'),
   ),
-  NEWER_DEFAULTS: facts({ offers: ['cluster/timeouts: db1: consensus is not 1200'] }),
   DRIFT: facts({ drift: ['postgres/settings: db1: cfha.conf differs'] }),
 };
 

@@ -1,20 +1,10 @@
 import { expect, it } from '@jest/globals';
-import { renewWatcherSandbox } from '../../../../lib/host/unit-sandbox.ts';
 import { findStorageProblems } from '../../../../status/judge/cluster/storage.ts';
 import { formatRemedy, wordFinding } from '../../../../status/report/wording.ts';
 import { aView } from '../../roles/pretend-view.ts';
 
-it('opens the unit of an earlier watcher once, and keeps its options', () => {
-  const renewed = renewWatcherSandbox(
-    'ExecStart=cfha watcher --report-only\nProtectSystem=strict\nProtectHome=read-only\n',
-  );
-  expect(renewed).toContain('--report-only\nProtectSystem=full\n');
-  expect(renewed).not.toContain('ProtectHome');
-  expect(renewWatcherSandbox(renewed)).toBe(renewed);
-});
-
 it.each([
-  ['EROFS', 'cfha watcher --install, on db2'],
+  ['EROFS', 'ReadWritePaths of cfha’s service on db2'],
   ['EIO', 'repair the disk'],
 ])('advises after %s: %s', (error, todo) => {
   const db2 = {
