@@ -28,12 +28,23 @@ export function createParser(version: string): Argv {
 
 /** `defaultFile`: the region file of a call that names none; empty without one. */
 export function parseCommandLine(parser: Argv, typed: readonly string[], defaultFile = ''): Call {
-  const args = markRegionFile(program, typed);
+  const args = markRegionFile(program, renameInstalledCall(typed));
   const { node, values: given } = findCall(parser, args, defaultFile !== '');
   const { command } = node;
   if (command === undefined || given === undefined) return { node };
   const values = defaultFile === '' ? given : addDefaultFile(node, given, defaultFile);
   return { node, values, run: (context) => runOnTarget({ node, command, args, values }, context) };
+}
+
+/**
+ * A package upgrade leaves the units of release 1.3.0 in place, which call `cfha global` and `cfha maintenance --watch`.
+ * The sites of a pair also call each other as `cfha global`, the only name that the login of 1.3.0 admits.
+ */
+function renameInstalledCall(typed: readonly string[]): readonly string[] {
+  const [word, ...rest] = typed;
+  if (word === 'global') return ['sites', ...rest];
+  if (word === 'maintenance' && rest.includes('--watch')) return ['maintain-tables', ...rest];
+  return typed;
 }
 
 function findCall(parser: Argv, args: readonly string[], hasDefaultFile: boolean): Call {
@@ -86,9 +97,9 @@ function register(parser: Argv, node: CommandNode, descent: Descent): void {
 function registerSubcommands(parser: Argv, family: CommandNode, { words, report }: Descent): void {
   const called = findSubcommand(family, words[0]);
   for (const node of called === undefined ? family.subcommands : [called]) {
-    const { word, aliases, positionals, command } = node;
+    const { word, positionals, command } = node;
     parser.command(
-      [[word, ...positionals.map(formatForYargs)].join(' '), ...aliases],
+      [word, ...positionals.map(formatForYargs)].join(' '),
       false,
       (inner) => register(inner, node, { words: called === undefined ? [] : words.slice(1), report }),
       (values) => {

@@ -3,12 +3,10 @@ import { groupHeadings, targetTexts, type Command, type Description, type Family
 import { relayOptions, timeoutOptions } from './options/shared.ts';
 import { formatPositional, listParameters, type Parameter } from './parameter.ts';
 
-export type CommandNode = Required<Omit<Description, 'positionals' | 'options' | 'releasedWord'>> &
+export type CommandNode = Required<Omit<Description, 'positionals' | 'options'>> &
   Readonly<{
     /** Such as `cfha wal archive`. */
     name: string;
-    /** The name with the words of older releases. */
-    releasedName: string;
     group?: Group;
     positionals: readonly Parameter[];
     options: readonly Parameter[];
@@ -17,14 +15,13 @@ export type CommandNode = Required<Omit<Description, 'positionals' | 'options' |
     command?: Command;
   }>;
 
-const omitted = { aliases: [], examples: [], exitCodes: {}, note: '' } as const;
+const omitted = { examples: [], exitCodes: {}, note: '' } as const;
 
 export function buildCommandTree(declared: Command | Family, parents: readonly Family[] = []): CommandNode {
   const node = {
     ...omitted,
     ...declared,
     name: [...parents, declared].map(({ word }) => word).join(' '),
-    releasedName: [...parents, declared].map(({ word, releasedWord = word }) => releasedWord).join(' '),
     positionals: listParameters(declared.positionals),
     options: listParameters([...parents, declared].reduce((all, { options }) => ({ ...all, ...options }), {})),
   };
@@ -51,7 +48,7 @@ export function listCommands(node: CommandNode): readonly CommandNode[] {
 }
 
 export function findSubcommand({ subcommands }: CommandNode, typed = ''): CommandNode | undefined {
-  return subcommands.find(({ word, aliases }) => word === typed || aliases.includes(typed));
+  return subcommands.find(({ word }) => word === typed);
 }
 
 export function listGroups({
@@ -69,10 +66,10 @@ export function listPlaceholders({ command, positionals, options }: CommandNode)
   return options.length === 0 ? words : [...words, '[OPTIONS]'];
 }
 
-/** Returns paragraphs: what the command does, where it runs, and its other names. */
-export function describeCommand({ summary, command, aliases }: CommandNode): readonly string[] {
+/** Returns paragraphs: what the command does, and where it runs. */
+export function describeCommand({ summary, command }: CommandNode): readonly string[] {
   const place = command === undefined ? [] : [targetTexts[command.target], ...describePairUse(command)];
-  return [`${summary}.`, ...place, ...aliases.map((alias) => `Another name: ${alias}.`)];
+  return [`${summary}.`, ...place];
 }
 
 function describePairUse({ forPair, options = {} }: Command): readonly string[] {

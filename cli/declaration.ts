@@ -17,7 +17,10 @@ export const groupHeadings = {
   service: 'Services and jobs, for systemd, cron and PostgreSQL',
 } as const;
 
-/** No list shows the group `internal`: only cfha calls its commands. */
+/**
+ * `service` is for commands that an administrator installs or configures. The commands of `internal` are called only by
+ * cfha and its units: they work, but the help, the completion and the manual do not list them.
+ */
 export type Group = keyof typeof groupHeadings | 'internal';
 
 /** What a command works on, and so where it runs. */
@@ -49,9 +52,6 @@ export type ParametersByName = Readonly<Record<string, Options & { isRegionFile?
 export type Description = Readonly<{
   /** The last word of the name: `archive` for `cfha wal archive`. */
   word: string;
-  aliases?: readonly string[];
-  /** The word of older releases for the same work. Records keep it, and nodes get it, as their cfha may be older. */
-  releasedWord?: string;
   summary: string;
   /** In the order of the command line. `demandOption` makes one required, and `array` lets the last one repeat. */
   positionals?: ParametersByName;

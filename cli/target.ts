@@ -104,9 +104,8 @@ function buildNodeArgs({ node, command, args, values }: ParsedCall, resource?: s
   }).filter(([name]) => node.options.some((option) => option.name === name));
   const dropped = [...Object.keys({ ...relayOptions, ...timeoutOptions }), ...resolved.map(([name]) => name)];
   const kept = groupWords(args, node.options).filter(({ option = '' }) => !dropped.includes(option));
-  const name = kept.find(({ option, words }) => option === undefined && words[0] === command.word);
   return [
-    ...kept.flatMap((group) => (group === name ? [command.releasedWord ?? command.word] : group.words)),
+    ...kept.flatMap(({ words }) => words),
     ...resolved.map(([option, value]) => `--${option}=${value}`),
   ];
 }

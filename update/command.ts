@@ -1,4 +1,5 @@
-// Runs `cfha update` and `cfha backup restore-region`: prints the plan, asks for confirmation, and runs the steps.
+// Runs `cfha update`, `cfha upgrade-postgres` and `cfha backup restore-region`: prints the plan, asks for confirmation,
+// and runs the steps.
 import { performChange, type ChangeOptions, type ChangeTerminal, type Proposal } from '../lib/command/change.ts';
 import { createFailureReporter, createReporter, identifyLosses, type Report } from '../lib/command/plan.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
@@ -115,10 +116,7 @@ function refuse(error: unknown, fail: Report): Proposal {
 
 /** Tests a major upgrade on a copy of a standby's data. The region keeps running. */
 function proposeDryRun(region: ConnectedRegion, { procedure }: ProcedurePlan, fail: Report): Proposal {
-  if (procedure.kind !== 'major upgrade' || procedure.finished.length > 0)
-    throw new OperationalError(
-      '--dry-run is for a major upgrade that has not started. Raise postgres.version in the region file',
-    );
+  if (procedure.finished.length > 0) throw new OperationalError('--dry-run is for a major upgrade that has not started');
   const step = createDryRunStep(region, procedure);
   return {
     plan: [step.says],

@@ -1,5 +1,6 @@
 // Plans the update, upgrade or restore that a command begins or continues. Throws `OperationalError` for a refusal, and
 // changes nothing.
+import { commandsByKind } from '../bootstrap/procedure/guard.ts';
 import { dirname } from 'node:path';
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { findNode, getAttribute, type View } from '../lib/pacemaker/cib/region-view.ts';
@@ -50,7 +51,7 @@ export type Restore = {
 export type ProcedureRequest = RollingOptions & {
   /** Undefined for an update. */
   readonly restore?: Restore | undefined;
-  /** True if the caller wants a major upgrade, and so no rolling update. */
+  /** True for a major upgrade. */
   readonly isMajor?: boolean | undefined;
   /** The values of --set, which replace those of an earlier run. */
   readonly settings?: ServerSettings | undefined;
@@ -62,9 +63,9 @@ export type ProcedureRequest = RollingOptions & {
   readonly accept?: boolean | undefined;
 };
 
-function isKindOf(kind: Procedure['kind'], { restore, isMajor }: ProcedureRequest): boolean {
-  if (restore !== undefined) return kind === 'restore';
-  return isMajor === true ? kind === 'major upgrade' : kind !== 'restore';
+function selectKind({ restore, isMajor }: ProcedureRequest): Procedure['kind'] {
+  if (restore !== undefined) return 'restore';
+  return isMajor === true ? 'major upgrade' : 'rolling update';
 }
 
 /** The command that has started a restore also continues it, although its "10 minutes ago" now means a later time. */
@@ -91,9 +92,10 @@ export async function planProcedure(
     return planForward(region, await planNewProcedure(region, request, { startMs }), request);
   }
   const { kind, rolledBack, target } = recorded;
+  const ends = kind === 'rolling update' ? '--back' : '--accept or --back';
   refuseIf(
-    !isKindOf(kind, request),
-    `a ${kind} is unfinished. Run the command that started it again: unchanged to continue, or with --accept or --back to end it`,
+    kind !== selectKind(request),
+    `a ${kind} is unfinished. Continue it with ${commandsByKind[kind]}, or end it by that command with ${ends}`,
   );
   if (request.back === true) return planRollback(region, recorded, request);
   refuseIf(rolledBack !== undefined, 'a rollback is in progress. Continue it with --back');
@@ -131,10 +133,6 @@ async function planFreshStart(
 ): Promise<ProcedurePlan> {
   const { kind, settings, target, typedTarget } = attempt.recorded;
   const fresh = await planNewProcedure(region, request, attempt);
-  refuseIf(
-    fresh.kind !== kind,
-    `a ${kind} is unfinished, but postgres.version asks for a ${fresh.kind}. First use --back`,
-  );
   const plan = await planForward(region, { ...fresh, settings, target, typedTarget }, request);
   const copy = kind === 'restore' ? ' Its restored copy is replaced if that is outdated.' : '';
   return {
@@ -153,7 +151,7 @@ async function readViewOfListedNodes(region: ConnectedRegion): Promise<View> {
 
 async function planNewProcedure(
   region: ConnectedRegion,
-  { restore, pause, isMajor }: ProcedureRequest,
+  { restore, pause, isMajor = false }: ProcedureRequest,
   { startMs, recorded }: Attempt,
 ): Promise<Procedure> {
   const view = await readViewOfListedNodes(region);
@@ -176,7 +174,7 @@ async function planNewProcedure(
   };
   const procedure: Procedure =
     restore === undefined
-      ? { ...common, ...(await chooseUpdateKind(region, view, common)) }
+      ? { ...common, ...(await describeUpdate(region, view, { primary, from, isMajor })) }
       : {
           ...common,
           kind: 'restore',
@@ -186,7 +184,6 @@ async function planNewProcedure(
           typedTarget: [...restore.typedTarget],
         };
   if (procedure.kind === 'rolling update') {
-    refuseIf(isMajor === true, 'the region already runs the version of its file. Raise postgres.version there');
     await expectSwitchoverPossible(region, procedure, { pause });
     return procedure;
   }
@@ -201,14 +198,11 @@ async function planNewProcedure(
   return replacement;
 }
 
-/**
- * Chooses a major upgrade if the region file requests a later major version than the primary runs, and otherwise a
- * rolling update.
- */
-async function chooseUpdateKind(
+/** Throws unless the region file names a later major version for a major upgrade, and the present one otherwise. */
+async function describeUpdate(
   region: ConnectedRegion,
   view: View,
-  { primary, from }: Pick<Procedure, 'primary' | 'from'>,
+  { primary, from, isMajor }: Pick<Procedure, 'primary' | 'from'> & { readonly isMajor: boolean },
 ): Promise<Pick<Procedure, 'kind' | 'successor' | 'to' | 'target'>> {
   expectStreaming(view);
   refuseIf(findDamagedNodes(view).length > 0, 'cfha scan has found damaged data on a node. See cfha status');
@@ -217,6 +211,11 @@ async function chooseUpdateKind(
   refuseIf(
     !(version >= present),
     `postgres.version is ${version}, but the region runs ${present}. PostgreSQL cannot be downgraded`,
+  );
+  refuseIf(isMajor && version === present, 'the region already runs the version of its file. Raise postgres.version there');
+  refuseIf(
+    !isMajor && version > present,
+    `postgres.version is ${version}, but the region runs ${present}. For a major upgrade, run cfha upgrade-postgres`,
   );
   const successor = listNodes(region).find((node) => node !== primary && !isReader(findNode(view, node)));
   const common = { successor: successor ?? '', target: [] };
@@ -236,7 +235,6 @@ async function planRollingUpdate(
   procedure: Procedure,
   request: ProcedureRequest,
 ): Promise<ProcedurePlan> {
-  refuseIf(request.settings !== undefined, '--set is for a major upgrade. Raise postgres.version in the region file');
   const steps = listRollingSteps(region, procedure, request);
   const plan = await planRollingSteps(region, { procedure, steps, user: 'postgres' });
   return { ...plan, procedure: await repeatUndoneStops(region, plan) };
@@ -247,13 +245,6 @@ const replaceSettings = (procedure: Procedure, { settings }: ProcedureRequest): 
     ? procedure
     : { ...procedure, settings: Object.entries(settings).map(([name, value]) => `${name}=${value}`) };
 
-function expectNoRollingOptions({ command, reboot, switchBack }: ProcedureRequest): void {
-  refuseIf(
-    (command ?? reboot ?? switchBack) !== undefined,
-    '--command, --reboot and --switch-back are for a rolling update, and postgres.version requests a major upgrade',
-  );
-}
-
 /** Returns the plan that starts or continues a procedure, as opposed to the plans for --back and --accept. */
 async function planForward(
   region: ConnectedRegion,
@@ -262,7 +253,6 @@ async function planForward(
 ): Promise<ProcedurePlan> {
   const procedure = replaceSettings(recorded, request);
   if (procedure.kind === 'rolling update') return planRollingUpdate(region, procedure, request);
-  expectNoRollingOptions(request);
   const { restore } = request;
   // A continued procedure has had its consent.
   const isNew = procedure.finished.length === 0;

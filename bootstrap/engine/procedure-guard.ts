@@ -38,7 +38,7 @@ function listContinuationOptions({ rolledBack, awaitsAccept, target }: Procedure
   return awaitsAccept ? ['--accept'] : target.map(quoted);
 }
 
-const commandsByKind: Readonly<Record<Procedure['kind'], string>> = {
+export const commandsByKind: Readonly<Record<Procedure['kind'], string>> = {
   'rolling update': 'cfha update',
   'major upgrade': 'cfha upgrade-postgres',
   restore: 'cfha backup restore-region',

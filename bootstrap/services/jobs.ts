@@ -82,7 +82,7 @@ const describeService = (command: readonly string[], sandbox: string, more: Dire
 export const jobServiceTexts = {
   backup: formatUnit(describeService(['backup', 'run'], buildJobSandbox(true), { Type: 'oneshot', Nice: 10 })),
   maintenance: formatUnit({
-    ...describeService(['maintenance', '--watch'], buildJobSandbox(false), { Restart: 'always', RestartSec: 10 }),
+    ...describeService(['maintain-tables', '--watch'], buildJobSandbox(false), { Restart: 'always', RestartSec: 10 }),
     Install: startAtBoot,
   }),
   scan: formatUnit(describeService(['scan', '--only-standby'], buildJobSandbox(false), { Type: 'oneshot' })),

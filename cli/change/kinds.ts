@@ -7,7 +7,7 @@ import type { ParsedCall } from '../command-tree.ts';
 export type ChangeKind = 'exclusive' | 'concurrent' | 'unrecorded';
 
 /** These change no region, or are routine jobs whose results the status shows. */
-const unrecorded = ['certificates', 'maintenance', 'backup take', 'backup prove', 'wal prune'];
+const unrecorded = ['certificates', 'maintain-tables', 'backup take', 'backup prove', 'wal prune'];
 
 /** Repairs, which nothing may keep waiting, and commands that touch no role. A site has its own lock. */
 const concurrent = [
@@ -27,7 +27,7 @@ const concurrentOptions = ['force', 'at', 'cancel', 'resume-poolers', 'undo'];
 /** `isPair`: true if the call has a file that describes a pair. */
 export function classifyCall({ node, command, values }: Omit<ParsedCall, 'args'>, isPair = false): ChangeKind {
   const { effect, group, target } = command;
-  const name = node.releasedName.replace('cfha ', '');
+  const name = node.name.replace('cfha ', '');
   const isElsewhere = ['service', 'internal'].includes(group) || ['feed', 'witness'].includes(target);
   if ([effect === 'reads', isElsewhere, unrecorded.includes(name)].includes(true)) return 'unrecorded';
   const isOnSite = target === 'site' || (isPair && target === 'one node');

@@ -55,7 +55,7 @@ function describeCall(call: ChangeCall, { caller }: CommandContext): Parameters<
   const { node, values, isExclusive } = call;
   const own = values['to-preferred'] === true ? `${returnCaller} on ${nameThisHost().join()}` : describeCaller();
   // A dry run neither continues nor ends an update, so it has a name of its own.
-  const command = values['dry-run'] === true ? `${node.releasedName} --dry-run` : node.releasedName;
+  const command = values['dry-run'] === true ? `${node.name} --dry-run` : node.name;
   const args = listRecordedArgs(call).filter((word) => word !== '--dry-run');
   return { command, args, isExclusive, by: caller ?? own, from: findLoginAddress() };
 }

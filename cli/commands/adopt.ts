@@ -19,7 +19,7 @@ export const adoptDeclaration = declareCommand({
   },
   options: {
     restart: declareSwitch('Allow a restart of PostgreSQL for settings that need one'),
-    release: { ...declareSwitch('Restore Pacemaker’s configuration from before the adoption'), alias: 'back' },
+    release: declareSwitch('Restore Pacemaker’s configuration from before the adoption'),
     ...undoOptions,
     ...planOptions,
   },

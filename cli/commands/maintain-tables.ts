@@ -5,8 +5,6 @@ import { declareSwitch } from '../options/values.ts';
 
 export const maintainTablesDeclaration = declareCommand({
   word: 'maintain-tables',
-  aliases: ['maintenance'],
-  releasedWord: 'maintenance',
   summary: 'Rebuild bloated indexes and vacuum tables while clients keep working',
   group: 'upkeep',
   target: 'one node',
@@ -23,7 +21,7 @@ export const maintainTablesDeclaration = declareCommand({
   run: async ({ watch, ...options }, context) => {
     const { planMaintenance, maintainOnce, maintainContinuously } = await import('../../maintenance/commands.ts');
     const { readJobHost } = await import('../../sites/archive/job-host.ts');
-    const call = { ...options, name: watch ? 'maintenance --watch' : 'maintenance', lock: 'maintenance' };
+    const call = { ...options, name: watch ? 'maintain-tables --watch' : 'maintain-tables', lock: 'maintenance' };
     const maintain = watch ? maintainContinuously : maintainOnce;
     return runJobCommand(context, { ...call, isService: watch, readDefaults: readJobHost }, (job) =>
       job.perform({ plan: () => planMaintenance(job), run: () => maintain(job) }),

@@ -5,8 +5,6 @@ import { planOptions, regionFilePositional, undoOptions } from '../options/share
 
 export const upgradeCfhaDeclaration = declareCommand({
   word: 'upgrade-cfha',
-  aliases: ['upgrade'],
-  releasedWord: 'upgrade',
   summary: 'Install this version of cfha on the nodes, the primary last, while PostgreSQL keeps running',
   group: 'upkeep',
   target: 'region',

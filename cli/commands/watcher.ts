@@ -21,6 +21,7 @@ export const watcherDeclaration = declareCommand({
       type: 'boolean',
       conflicts: 'install',
       describe: 'Only measure, and never act (used by cfha-measure.service)',
+      hidden: true,
     },
     'storage-guard': { type: 'boolean', default: false, hidden: true },
     ...unattendedOptions,
@@ -34,7 +35,7 @@ export const watcherDeclaration = declareCommand({
   exitCodes: {
     0: 'installed, or ended by a signal',
     1: 'not run as root, or not installed',
-    3: 'with --measure-only: the watcher has taken over',
+    3: 'in cfha-measure.service: the watcher has taken over',
   },
   run: async ({ resource, reportOnly, powerOn, storageGuard, install, measureOnly, ...options }, { output }) => {
     const { storageLimit = selectDefaultStorageLimit(reportOnly), keepConnections } = options;

@@ -115,7 +115,6 @@ export const procedureOptions = {
   },
   accept: {
     type: 'boolean',
-    alias: 'finish',
     conflicts: 'back',
     describe: 'Remove the data from before the upgrade or restore; after that, --back is impossible',
   },

@@ -3,10 +3,10 @@ import { unitMs } from '../units/duration.ts';
 import { describeOwner, describeStep, formatCall, formatWorkTime, type Work } from './work.ts';
 
 /** These keep their finished steps, and stay unfinished until the same command ends them. */
-const procedures = ['cfha update', 'cfha backup restore-region'];
+const procedures = ['cfha update', 'cfha upgrade-postgres', 'cfha backup restore-region'];
 
-/** These succeed only if no procedure is unfinished. */
-const guarded = [...procedures, 'cfha bootstrap', 'cfha apply', 'cfha sites bootstrap', 'cfha upgrade'];
+/** These succeed only if no procedure is unfinished. Stored records have `cfha upgrade` for `cfha upgrade-cfha`. */
+const guarded = [...procedures, 'cfha bootstrap', 'cfha apply', 'cfha sites bootstrap', 'cfha upgrade-cfha', 'cfha upgrade'];
 
 export const isProcedure = ({ command }: Work): boolean => procedures.includes(command);
 

@@ -1,5 +1,4 @@
-// The files that `cfha sites install` writes on a host: systemd units, a cron table and a logrotate configuration. The
-// units call `cfha global`, the former name of `cfha sites`, so that they also work after a downgrade.
+// The files that `cfha sites install` writes on a host: systemd units, a cron table and a logrotate configuration.
 import {
   buildSiteManagerSandbox,
   buildUnprivilegedSandbox,
@@ -39,7 +38,7 @@ export type HostFileOptions = {
 /** A file that `cfha sites install` writes. `enable`: the name of the systemd unit to enable, if any. */
 export type HostFile = { readonly path: string; readonly text: string; readonly enable?: string };
 
-const generatedFileHeader = '# Written by cfha global install.\n';
+const generatedFileHeader = '# Written by cfha sites install.\n';
 const buildUnitFile = (name: string, text: string): HostFile => ({
   path: `/etc/systemd/system/${name}`,
   text: generatedFileHeader + text,
@@ -67,7 +66,7 @@ const buildGateUnit = ({ cfha, service }: HostFileOptions): HostFile =>
         { RefuseManualStop: 'yes' },
       ],
       Service: [
-        { Type: 'oneshot', RemainAfterExit: 'yes', ExecStart: [cfha, 'global', 'gate', 'make'] },
+        { Type: 'oneshot', RemainAfterExit: 'yes', ExecStart: [cfha, 'sites', 'gate', 'make'] },
         buildSiteManagerSandbox(),
       ],
       Install: { WantedBy: 'multi-user.target', RequiredBy: `${service}.service` },
@@ -109,7 +108,7 @@ const buildVoterUnit = ({ cfha }: HostFileOptions): HostFile =>
     voterUnitName,
     formatServiceUnit({
       what: 'A witness of the pair of sites',
-      command: [cfha, 'global', 'keeper'],
+      command: [cfha, 'sites', 'keeper'],
       // The voter saves its last vote in `stateFolder`.
       sandbox: buildUnprivilegedSandbox({ writes: [stateFolder], readsHome: true, isIsolated: true }),
       more: voterPriority,
@@ -154,7 +153,7 @@ const buildWatchUnit = ({ cfha }: HostFileOptions): HostFile =>
     watchUnitName,
     formatServiceUnit({
       what: 'The pair of sites: watches both',
-      command: [cfha, 'global', 'watch'],
+      command: [cfha, 'sites', 'watch'],
       sandbox: buildSiteManagerSandbox(),
       after: ' cfha-global-gate.service',
       more: watchdogLines,
@@ -173,7 +172,7 @@ const buildBootJobUnit = ({ cfha, service }: HostFileOptions, job: 'check-start'
         After: `network-online.target remote-fs.target cfha-global-gate.service cfha-global-keeper.service${job === 'check-access' ? ` ${service}.service ${startCheckUnitName}` : ''}`,
       },
       Service: [
-        { Type: 'oneshot', ExecStart: [cfha, 'global', job] },
+        { Type: 'oneshot', ExecStart: [cfha, 'sites', job] },
         '# 1: the job had nothing to do here.',
         { SuccessExitStatus: 1 },
         buildSiteManagerSandbox(),
@@ -192,7 +191,7 @@ const buildPruneUnits = ({ cfha }: HostFileOptions): readonly HostFile[] => [
       formatUnit({
         Unit: { Description: 'Old files of the WAL archive' },
         Service: [
-          { Type: 'oneshot', ExecStart: [cfha, 'global', 'prune'], TimeoutStartSec: '30min' },
+          { Type: 'oneshot', ExecStart: [cfha, 'sites', 'prune'], TimeoutStartSec: '30min' },
           buildSiteManagerSandbox(),
         ],
       }),
@@ -229,7 +228,7 @@ const quoteCronWord = (word: string): string => quoted(word).replaceAll('%', '\\
 const buildCronFile = ({ cfha }: HostFileOptions): HostFile => ({
   path: cronFile,
   // shellcheck disable=all -- a file of cron
-  text: `${generatedFileHeader}* * * * * root ${quoteCronWord(cfha)} global check-promote >/dev/null 2>&1\n`,
+  text: `${generatedFileHeader}* * * * * root ${quoteCronWord(cfha)} sites check-promote >/dev/null 2>&1\n`,
 });
 
 const usesCronForPromotionCheck = ({ host, cron: wanted }: HostFileOptions): boolean => wanted && host === 'second';

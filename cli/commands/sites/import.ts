@@ -27,7 +27,7 @@ export const migrateDeclaration = declareCommand({
   effect: 'changes data',
   options: {
     ...siteChangeOptions,
-    release: { ...declareSwitch('Remove cfha, and put the scripts back'), alias: 'back' },
+    release: declareSwitch('Remove cfha, and put the scripts back'),
     json: declareSwitch('Print the steps and the problems as JSON'),
   },
   examples: [

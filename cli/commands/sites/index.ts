@@ -1,5 +1,4 @@
-// cfha sites. The former name `cfha global` stays valid: systemd units, crontabs and archive_command on installed hosts
-// still use that name.
+// cfha sites
 import type { Family } from '../../declaration.ts';
 import { sitesBootstrapDeclaration } from '../bootstrap.ts';
 import { sitesInitDeclaration } from '../init.ts';
@@ -22,7 +21,6 @@ export const sitesFamily: Family = {
   word: 'sites',
   summary: 'Manage a pair of sites without a cluster manager',
   group: 'beyond',
-  aliases: ['global'],
   options: { config: configOption },
   note: 'For the configuration file, the jobs and the automatic failover, see docs/sites/sites.md',
   examples: [

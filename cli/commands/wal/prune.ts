@@ -18,7 +18,7 @@ export const pruneDeclaration = declareCommand({
     directory: directoryOption,
     data: dataOption,
     ...unattendedOptions,
-    plan: { ...declareSwitch('Print the files and remove none'), alias: 'dry-run' },
+    plan: declareSwitch('Print the files and remove none'),
   },
   check: ({ keepDays = 1 }) =>
     (Number.isInteger(keepDays) && keepDays > 0) || '--keep-days must be a whole number of days, at least 1',

@@ -43,15 +43,15 @@ function buildEarlierRelease(): Release {
 
 export const buildEarlierReleaseOnce = (): Release => (earlierRelease ??= buildEarlierRelease());
 
-/** Runs `cfha upgrade` with these options, and returns its output. Throws for another exit code. */
+/** Runs `cfha upgrade-cfha` with these options, and returns its output. Throws for another exit code. */
 export async function expectUpgrade(stage: Stage, code: number, ...options: readonly string[]): Promise<string> {
   const {
     code: found,
     stdout,
     stderr,
-  } = await stage.on('admin', [stage.cfha, 'upgrade', stage.region.path, ...options]);
-  stage.say(`$ ${basename(stage.cfha)} upgrade region.yaml ${options.join(' ')}\n${stderr}${stdout}`.trim());
-  expect(found === code, `upgrade ${options.join(' ')}: exit code ${String(found)}, not ${String(code)}`);
+  } = await stage.on('admin', [stage.cfha, 'upgrade-cfha', stage.region.path, ...options]);
+  stage.say(`$ ${basename(stage.cfha)} upgrade-cfha region.yaml ${options.join(' ')}\n${stderr}${stdout}`.trim());
+  expect(found === code, `upgrade-cfha ${options.join(' ')}: exit code ${String(found)}, not ${String(code)}`);
   return stdout + stderr;
 }
 

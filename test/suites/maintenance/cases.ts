@@ -49,7 +49,7 @@ async function removeBloat(world: World): Promise<void> {
 }
 
 async function startRebuild(world: World, primary: Instance): Promise<RunningJob> {
-  const job = startJob(world, primary, ['maintenance']);
+  const job = startJob(world, primary, ['maintain-tables']);
   await untilTrue(primary, "select true from pg_stat_activity where wait_event = 'PgSleep'");
   return job;
 }
@@ -58,7 +58,7 @@ async function startRebuild(world: World, primary: Instance): Promise<RunningJob
 async function interruptDrop(world: World, primary: Instance): Promise<void> {
   const reader = sql(primary, 'select pg_sleep(600) from queue limit 1').catch(() => undefined);
   await untilTrue(primary, "select true from pg_stat_activity where wait_event = 'PgSleep'");
-  const job = startJob(world, primary, ['maintenance']);
+  const job = startJob(world, primary, ['maintain-tables']);
   await untilTrue(primary, "select true from pg_stat_activity where wait_event = 'virtualxid'");
   await sql(primary, 'create index on queue (id)');
   await job.ended;
@@ -72,13 +72,13 @@ async function skipCrashingTask(world: World): Promise<void> {
   await sql(primary, 'vacuum queue');
   await untilTrue(primary, "pg_stat_get_dead_tuples('queue'::regclass) = 0");
   await sql(primary, "select setval('brake', 2)");
-  const first = startJob(world, primary, ['maintenance', '--watch']);
+  const first = startJob(world, primary, ['maintain-tables', '--watch']);
   await untilTrue(primary, "select true from pg_stat_activity where wait_event = 'PgSleep'");
   await stop(primary, 'immediate');
   first.child.kill('SIGKILL');
   expect(await promote(standby), 'no promotion');
   await startStandby(world, standby);
-  const second = startJob(world, standby, ['maintenance', '--watch']);
+  const second = startJob(world, standby, ['maintain-tables', '--watch']);
   const note = formatNoteQuery('maintenance');
   await untilTrue(standby, `select ${note} ~ '"skipped":\\[\\{' and ${note} !~ 'started'`);
   await untilTrue(standby, "select count(*) = 0 from pg_proc where proname = 'cfha_maintenance'");

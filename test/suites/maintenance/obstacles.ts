@@ -59,7 +59,7 @@ async function lackRoom(world: World): Promise<void> {
     free();
   }
   await sql(primary, "select setval('brake', 2)");
-  const job = startJob(world, primary, ['maintenance']);
+  const job = startJob(world, primary, ['maintain-tables']);
   await untilTrue(primary, "select true from pg_stat_activity where wait_event = 'PgSleep'");
   const free = fillUp(ssd, 500);
   await job.ended;
@@ -84,7 +84,7 @@ async function passOddDatabases(world: World): Promise<void> {
   writeFileSync(rules, `local barred all reject\n${readFileSync(rules, 'utf8')}`);
   await sql(primary, 'select pg_reload_conf()');
   const plan = /reindex bytes\.public\.queue; x[^]*DATABASE_UNREAD\] the database barred/;
-  await expectJob(world, primary, { run: 'maintenance --plan', code: 3, says: plan });
+  await expectJob(world, primary, { run: 'maintain-tables --plan', code: 3, says: plan });
   await run(primary, "rollback prepared 'forgotten'", 'bytes');
   await expectJob(world, primary, { run: 'maintenance', code: 3, says: /kB freed[^]*a database cannot be read/ });
   await expectJob(world, primary, {
@@ -101,7 +101,7 @@ async function outlastTimeouts(world: World): Promise<void> {
     select format('alter system set %s = 1000', name) from pg_settings where name ~ '^(transaction|idle_session)_timeout' \\gexec
     select pg_reload_conf()`,
   );
-  const job = startJob(world, primary, ['maintenance']);
+  const job = startJob(world, primary, ['maintain-tables']);
   const isOld =
     "select true from pg_stat_activity where wait_event = 'PgSleep' and xact_start < now() - interval '2 s'";
   await Promise.race([job.ended, untilTrue(primary, isOld)]);
@@ -149,7 +149,7 @@ async function planManyIndexes(world: World): Promise<void> {
     select format('create table queue_%s (id int primary key)', n) from generate_series(1, 2100) n \\gexec
     commit`,
   );
-  const plan = await expectJob(world, primary, { run: 'maintenance --plan', code: 3, says: /reindex .*queue; x/ });
+  const plan = await expectJob(world, primary, { run: 'maintain-tables --plan', code: 3, says: /reindex .*queue; x/ });
   const advised = plan.split('[AUTOVACUUM_LATE]').length - 1;
   expect(advised === 2101, `advice for ${advised} tables`);
 }

@@ -1,4 +1,4 @@
-// cfha maintenance and cfha scan with real servers.
+// cfha maintain-tables and cfha scan with real servers.
 import { makeWorld, stopWorld } from '../../harness/backup/servers.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
 import { runSuite } from '../../harness/suite/suite.ts';

@@ -37,7 +37,7 @@ async function runWorkload(world: World): Promise<void> {
     standbys: 1,
     maintenance: { tables: ['miq_queue', 'metrics_*'], interval: 15, max_lag_mb: maxLagMb, max_commit_ms: 5000 },
   };
-  const service = startJob(world, primary, ['maintenance', '--watch']);
+  const service = startJob(world, primary, ['maintain-tables', '--watch']);
   writeFileSync(join(world.root, 'queue.sql'), script);
   const writing = must(world.rig, [
     'pgbench',

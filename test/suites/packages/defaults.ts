@@ -1,4 +1,4 @@
-// A region that an earlier release has built passes the static checks after `cfha upgrade` alone.
+// A region that an earlier release has built passes the static checks after `cfha upgrade-cfha` alone.
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isFailedCheck } from '../../../verify/static/checks.ts';

@@ -1,4 +1,4 @@
-// `cfha upgrade` moves a running region between three real builds: this one, a later version, and a version with
+// `cfha upgrade-cfha` moves a running region between three real builds: this one, a later version, and a version with
 // another state format.
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

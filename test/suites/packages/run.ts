@@ -60,10 +60,10 @@ const cases: readonly Case[] = [
     (stage, made) => replaceWhileWriting(stage, made, tool),
   ]),
   ...storedReleases.map((commit): Case => [
-    `a region of ${commit} passes the static checks after cfha upgrade alone`,
+    `a region of ${commit} passes the static checks after cfha upgrade-cfha alone`,
     (stage) => upgradeFromCommit(stage, commit),
   ]),
-  ['cfha upgrade rolls the nodes, stops at a failure, and refuses an unsafe downgrade', rollWhileWriting],
+  ['cfha upgrade-cfha rolls the nodes, stops at a failure, and refuses an unsafe downgrade', rollWhileWriting],
   ['a region with the alias ocf:cfha:pgsql is a region for every command', runUnderAlias],
   [
     'a region takes it as its own, and keeps it as long as its cluster runs the agent',

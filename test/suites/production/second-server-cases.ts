@@ -59,7 +59,7 @@ async function readForeignNames(stage: Stage): Promise<void> {
   await runScript(server, 'CREATE DATABASE "bücher"', 'postgres');
   await take(stage, server);
   await expectJob(stage, server, { run: 'backup prove', says: /readable/ });
-  await expectJob(stage, server, { run: 'maintenance --plan', says: /^(?![^]*DATABASE_UNREAD)/ });
+  await expectJob(stage, server, { run: 'maintain-tables --plan', says: /^(?![^]*DATABASE_UNREAD)/ });
 }
 
 async function runEachServer(stage: Stage, initdb: InitdbChoices): Promise<void> {

@@ -1,4 +1,4 @@
-// The major upgrade of the production database: by the steps of cfha update, and as `postgres.source.upgrade`.
+// The major upgrade of the production database: by the steps of cfha upgrade-postgres, and as `postgres.source.upgrade`.
 import { execFileSync } from 'node:child_process';
 import { appendFileSync, existsSync, readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// cfha scan and cfha maintenance on the production database, and all jobs on tens of thousands of relations.
+// cfha scan and cfha maintain-tables on the production database, and all jobs on tens of thousands of relations.
 import { join } from 'node:path';
 import { expectJob, flipByte } from '../../harness/backup/servers.ts';
 import {
@@ -67,7 +67,7 @@ async function removeBloat(stage: Stage): Promise<void> {
        INSERT INTO queue SELECT generate_series(1, 20000); DELETE FROM queue WHERE id % 10 > 0; VACUUM ANALYZE queue;`,
     );
   const content = await readContent(primary);
-  await expectReadingJob(stage, primary, { run: 'maintenance --plan', code: 3, says: /reindex/ });
+  await expectReadingJob(stage, primary, { run: 'maintain-tables --plan', code: 3, says: /reindex/ });
   await expectOnlyChanges(stage, [primary.folder], () => expectJob(stage, primary, { run: 'maintenance' }));
   for (const [connect] of queues) {
     const bytes = Number(await runScript(primary, `${connect}\nSELECT pg_indexes_size('queue');`));

@@ -63,7 +63,7 @@ async function refuseLaterVersion(stage: Stage): Promise<void> {
   const { data, folder } = server;
   writeFileSync(join(data, 'PG_VERSION'), `${supportedVersions.to + 1}\n`);
   const says = /\[VERSION_UNKNOWN\] PostgreSQL \d+ is newer than this cfha/;
-  for (const job of ['backup take', 'backup prove', 'backup restore-table rows --yes', 'maintenance'])
+  for (const job of ['backup take', 'backup prove', 'backup restore-table rows --yes', 'maintain-tables'])
     await expectJob(stage, server, { run: job, code: 1, says });
   await onRecordedNode(stage, async () => {
     const expectRun = async (wanted: number, argv: readonly string[], text = says): Promise<void> => {

@@ -95,7 +95,7 @@ const about = { level: 'release', labels: ['data-safety'], from: 'bootstrapped' 
 export const commandCases: readonly RegionCase[] = [
   {
     ...about,
-    name: 'the plan of cfha upgrade replaces no executable',
+    name: 'the plan of cfha upgrade-cfha replaces no executable',
     covers: ['upgrade-cfha --plan'],
     ends: 'as it began',
     play: planUpgrade,

@@ -71,12 +71,12 @@ export async function upgradeGlobalDatabase(bare: Stage, text: string): Promise<
   await startSender(stage);
   await sql(`alter role cloudforms superuser; ${tableSql}`);
   await cfha('feed', 'init', file, '--yes');
-  await cfha('update', stage.region.path, '--yes');
+  await cfha('upgrade-postgres', stage.region.path, '--yes');
   await untilStatus(/: streaming/);
   await cfha('feed', 'verify', file);
   const found = await sql("select left(current_setting('server_version'), 2), count(*) > 0, sum(id % 2) from vms");
   expect(found === '17|t|0', `version, rows and filtered rows: ${found}`);
-  await cfha('update', stage.region.path, '--back', '--accept-loss', '--yes');
+  await cfha('upgrade-postgres', stage.region.path, '--back', '--accept-loss', '--yes');
   await untilStatus(/: incomplete.*a full repair is pending/);
   await cfha('feed', 'repair', file, '--yes');
   await sqlOn(stage, sender, "select setval('finish', 2)");

@@ -99,10 +99,10 @@ async function upgradeTwice(plain: Stage): Promise<void> {
   for (const major of [15, 17] as const) {
     const { cfha, region } = withRegionFile(plain, 'new.yaml', pinVersion(plain.region.text, major));
     await expectNoLoss(plain, 'update', async () => {
-      const { code, output } = await runUntil(plain, ['update', region.path, '--yes'], () => false);
+      const { code, output } = await runUntil(plain, ['upgrade-postgres', region.path, '--yes'], () => false);
       expect(code === 0, output);
     });
-    await plain.must('admin', [cfha, 'update', region.path, '--accept', '--yes']);
+    await plain.must('admin', [cfha, 'upgrade-postgres', region.path, '--accept', '--yes']);
     const found = await sql(
       "select current_setting('server_version'), pg_size_pretty(pg_relation_size('large')), count(*) from large",
     );
@@ -144,17 +144,20 @@ async function replaceVolumes(old: Stage): Promise<void> {
   await expectNodes('15|1', /wal PG_15_\d+ cfha-former$/);
   await cfha('backup', 'restore-region', '--accept');
   await expectNodes('15|1', /wal PG_15_\d+$/);
+  await expectPlanOnHosts(stage, /remaining steps:\n- /, () =>
+    stage.must('admin', [stage.cfha, 'update', old.region.path, '--plan', '--yes']),
+  );
   await installVersion(stage, 17);
-  await plan(/upgrade a copy/, 'update');
+  const refused = await stage.on('admin', [stage.cfha, 'update', stage.region.path, '--yes']);
+  expect(refused.code === 2 && refused.stderr.includes('run cfha upgrade-postgres'), refused.stderr);
   await plan(/upgrade a copy/, 'upgrade-postgres');
-  // Both commands work on one record.
   await cfha('upgrade-postgres', '--set=work_mem=9MB');
   await sql('insert into rows values (4)');
   await expectNodes('17|5', /wal PG_17_\d+ cfha-former$/);
-  await cfha('update', '--back', '--accept-loss');
+  await cfha('upgrade-postgres', '--back', '--accept-loss');
   await expectNodes('15|1', /wal PG_15_\d+( cfha-abandoned-\S+)+$/);
-  await cfha('update');
-  await cfha('update', '--accept');
+  await cfha('upgrade-postgres');
+  await cfha('upgrade-postgres', '--accept');
   await expectNodes('17|1', /wal PG_17_\d+( cfha-abandoned-\S+)*$/);
 }
 
@@ -207,8 +210,8 @@ const cases: readonly RegionCase[] = [
       'upgrade-postgres',
       'upgrade-postgres --plan',
       'update --plan',
-      'update --back',
-      'update --accept',
+      'upgrade-postgres --back',
+      'upgrade-postgres --accept',
     ],
     from: 'bare',
     name: 'volumes: a restore and an upgrade keep a tablespace and linked WAL',

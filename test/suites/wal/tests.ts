@@ -174,7 +174,7 @@ const pruning: Case<Site> = {
     const all = segmentsIn(site.archive);
     age(site, [...all, ...backupsIn(site)]);
     age(site, backupsIn(site).slice(0, 1), 31);
-    const dry = await must(site, ['prune', '--dry-run', '--json', '--data', one.data]);
+    const dry = await must(site, ['prune', '--plan', '--json', '--data', one.data]);
     const untouched = segmentsIn(site.archive).length === all.length;
     const bySlot = await must(site, ['prune', '--json', '--data', one.data]);
     await sql(one, `select pg_drop_replication_slot('db2')`);

@@ -105,7 +105,7 @@ export const parts: readonly Part[] = [
     testbed: 'own',
     inDefaultRun: 'always',
   }),
-  suite('update', 'cfha update on the testbed: node by node, and major versions, killed at every step', {
+  suite('update', 'cfha update and upgrade-postgres on the testbed: node by node, and major versions, killed at every step', {
     testbed: 'own',
     inDefaultRun: 'in turn',
   }),
@@ -223,7 +223,7 @@ export const parts: readonly Part[] = [
     'takeover',
     'a change of the primary with real servers: long transactions, counters, the cache, the clients of drills',
   ),
-  suite('maintenance', 'cfha maintenance and cfha scan with real servers: bloat, the governor, kills, changed bytes'),
+  suite('maintenance', 'cfha maintain-tables and cfha scan with real servers: bloat, the governor, kills, changed bytes'),
   suite('manageiq', 'cfha feed with tables and migrations in the shapes of ManageIQ'),
   suite('bring', 'databases of other major versions become those of a region'),
   suite('access', 'access rules, roles and databases of a region file on a real server'),

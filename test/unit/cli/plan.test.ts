@@ -139,17 +139,9 @@ it('cfha migrate looks before it asks, and --plan writes nothing', async () => {
   });
 });
 
-it.each([
-  ['update r.yaml --finish', { accept: true }],
-  ['backup restore-region r.yaml --finish', { accept: true }],
-  ['adopt r.yaml --back --yes', { release: true }],
-  ['adopt r.yaml', { release: false }],
-])('cfha %s means %j', (line, values) => {
-  expect(parseCommandLine(createParser('1'), line.split(' ')).values).toMatchObject(values);
-});
-
-it.each(['--back', '--dry-run'])('cfha update --finish excludes %s', (flag) => {
-  expect(() => parseCommandLine(createParser('1'), ['update', 'r.yaml', '--finish', flag])).toThrow('exclusive');
+it.each(['--back', '--dry-run'])('cfha upgrade-postgres --accept excludes %s', (flag) => {
+  const args = ['upgrade-postgres', 'r.yaml', '--accept', flag];
+  expect(() => parseCommandLine(createParser('1'), args)).toThrow('exclusive');
 });
 
 it('the compiler refuses a change without --plan, --yes and --json', () => {

@@ -51,12 +51,29 @@ it.each([
 });
 
 it.each([
+  ['global gate make', 'cfha sites gate'],
+  ['global keeper', 'cfha sites keeper'],
+  ['global watch', 'cfha sites watch'],
+  ['global check-start', 'cfha sites check-start'],
+  ['global check-access', 'cfha sites check-access'],
+  ['global check-promote', 'cfha sites check-promote'],
+  ['global prune', 'cfha sites prune'],
+  ['maintenance --watch', 'cfha maintain-tables'],
+])('cfha %s, in a unit of 1.3.0, is %s', (line, name) => {
+  expect(parse(line).node.name).toBe(name);
+});
+
+it.each(['maintenance', 'upgrade r.yaml', 'update r.yaml --accept'])('cfha %s is no command', (line) => {
+  expect(() => parse(line)).toThrow(/Unknown|Did you mean/);
+});
+
+it.each([
   'explain LOCKED',
   'check --list',
   'status --host db1',
   'status --record',
   'verify --cib cib.xml',
-  'maintenance --watch',
+  'maintain-tables --watch',
   'switchover --scheduled 1',
   'backup run',
   'sites status',
@@ -69,8 +86,7 @@ it.each([
   ['check --file r.yaml lag -w 5', 'check lag -w 5 --resource=pg'],
   ['backup restore-table r.yaml s.t --as u', 'backup restore-table s.t --as u'],
   ['backup restore-table r.yaml s."a/b"', 'backup restore-table s."a/b"'],
-  ['maintain-tables r.yaml --plan', 'maintenance --plan'],
-  ['maintenance r.yaml --plan', 'maintenance --plan'],
+  ['maintain-tables r.yaml --plan', 'maintain-tables --plan'],
   ['backup take r.yaml --full', 'backup take --full'],
   ['backup restore r.yaml --to latest --plan', 'backup restore --plan --to=latest'],
 ])('for cfha %s, the node runs cfha %s', async (line, expected) => {

@@ -2,7 +2,6 @@
 // the region stopped.
 import { describe, expect, it } from '@jest/globals';
 import { restoreTo } from '../../../backup/restore-region/steps.ts';
-import { planProcedure } from '../../../update/plan.ts';
 import { UndoneError } from '../../../update/procedure.ts';
 import { PretendRegion } from './pretend-region.ts';
 
@@ -34,7 +33,7 @@ describe('a major upgrade', () => {
     await continued.run({}, 'dry-run');
     for (const region of [fresh, continued]) {
       arise(region);
-      await expect(planProcedure(region, {})).rejects.toThrow(says);
+      await expect(region.plan()).rejects.toThrow(says);
     }
   });
 
@@ -53,8 +52,8 @@ describe('a major upgrade', () => {
     at(region, 'dry run', fail);
     await expect(region.run({ settings: { work_mem: 'a=b' } })).rejects.toThrow('it breaks');
     region.promote(primary);
-    expect((await planProcedure(region, {})).procedure.settings).toEqual(['work_mem=a=b']);
-    expect((await planProcedure(region, { settings: { jit: 'off' } })).procedure.settings).toEqual(['jit=off']);
+    expect((await region.plan()).procedure.settings).toEqual(['work_mem=a=b']);
+    expect((await region.plan({ settings: { jit: 'off' } })).procedure.settings).toEqual(['jit=off']);
     await region.run({}, 'upgrade');
     const standby = primary === 'db1' ? 'db2' : 'db1';
     expect(region.events.slice(1)).toEqual([`dry run ${standby}`, 'stop', `upgrade ${standby}`]);
@@ -70,7 +69,7 @@ describe('a major upgrade', () => {
     const [raised, lowered] = [new PretendRegion(17), new PretendRegion(15)];
     await raised.run({}, 'dry-run');
     lowered.record = raised.record;
-    await expect(planProcedure(lowered, {})).rejects.toThrow('First use --back');
+    await expect(lowered.plan()).rejects.toThrow('a major upgrade is unfinished. Continue it with cfha upgrade-postgres');
   });
 
   it.each<(typeof obstacles)[number]>([
@@ -105,7 +104,7 @@ describe('a major upgrade', () => {
 
   it('returns to the former data, as its plan says, if pg_upgrade fails', async () => {
     const region = new PretendRegion(17);
-    expect((await planProcedure(region, {})).losses.join()).toContain('If pg_upgrade fails');
+    expect((await region.plan()).losses.join()).toContain('If pg_upgrade fails');
     at(region, 'upgrade', fail);
     await expect(region.run({})).rejects.toBeInstanceOf(UndoneError);
     expect(region).toMatchObject({ isDisabled: false, primary: 'db1', record: '' });
@@ -121,7 +120,7 @@ describe('a major upgrade', () => {
     at(region, 'stop', fail);
     await expect(region.run({ back: true })).rejects.toThrow('it breaks');
     arise(region);
-    await expect(planProcedure(region, { back: true })).rejects.toThrow(says);
+    await expect(region.plan({ back: true })).rejects.toThrow(says);
   });
 });
 
@@ -162,7 +161,7 @@ describe('a rolling update', () => {
 
   it('stops no standby if the switchover would be refused', async () => {
     const region = Object.assign(new PretendRegion(), { constraints: banOf('db2') });
-    await expect(planProcedure(region, request)).rejects.toThrow(/needs a switchover.*constraints would interfere/);
+    await expect(region.plan(request)).rejects.toThrow(/needs a switchover.*constraints would interfere/);
   });
 
   it('starts over with the present roles if its first step has failed', async () => {
@@ -179,7 +178,7 @@ describe('a rolling update', () => {
     await region.run(request, 'stop-cluster:db2');
     region.out.clear();
     region.promote('db2');
-    await expect(planProcedure(region, request)).rejects.toThrow('db1 must be the primary');
+    await expect(region.plan(request)).rejects.toThrow('db1 must be the primary');
     region.promote('db1');
     await region.run(request, 'command:db2');
     expect(region.events).toEqual(['standby db2', 'standby db2', 'command db2']);

@@ -4,7 +4,7 @@ import { procedureFile } from '../../../node/procedure/record.ts';
 import { writeRecordCall } from '../../../node/procedure/record-file.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
 import { planProcedure, type ProcedureRequest } from '../../../update/plan.ts';
-import { runRemainingSteps } from '../../../update/procedure.ts';
+import { runRemainingSteps, type ProcedurePlan } from '../../../update/procedure.ts';
 import { aFile, aSpec } from '../bootstrap/pretend-hosts.ts';
 
 const [data, nodes] = ['/pg/main', ['db1', 'db2']] as const;
@@ -75,9 +75,14 @@ export class PretendRegion {
     this.timeline++;
   }
 
+  /** Plans with the command that fits the version of the region file. */
+  plan(request: ProcedureRequest = {}): Promise<ProcedurePlan> {
+    return planProcedure(this, { isMajor: (this.spec.postgres.version ?? 15) > 15, ...request });
+  }
+
   /** Runs the command until its end, or until the step `last` has finished. */
   async run(request: ProcedureRequest, last?: string): Promise<void> {
-    const plan = await planProcedure(this, request);
+    const plan = await this.plan(request);
     const steps =
       last === undefined ? plan.steps : plan.steps.slice(0, plan.steps.findIndex(({ id }) => id === last) + 1);
     const killed = new Error('killed');

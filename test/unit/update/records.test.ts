@@ -78,7 +78,7 @@ const starts = {
 };
 const requests = {
   rolling: { command: 'true', reboot: true, switchBack: true },
-  major: {},
+  major: { isMajor: true },
   restore: { restore: restoreTo(['--to=latest']) },
 };
 type Kind = keyof typeof starts;

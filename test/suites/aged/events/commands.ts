@@ -33,18 +33,18 @@ function changeReplicationPassword(scene: Scene): Promise<void> {
 async function upgradeMajor(scene: Scene): Promise<Region> {
   const { folder, shape, primary } = scene;
   folder.set({ 'postgres.version': shape.to });
-  const refusal = await folder.cfha('update region.yaml --yes');
+  const refusal = await folder.cfha('upgrade-postgres region.yaml --yes');
   expect(
     refusal.code !== 0 && refusal.text.includes('prepared'),
     'the upgrade has not refused the prepared transaction',
   );
   expect(await commitPayment(scene, primary), 'the refused upgrade has lost the prepared transaction');
   const startedMs = Date.now();
-  await type('update FILE --yes')(scene);
+  await type('upgrade-postgres FILE --yes')(scene);
   const { text } = await folder.cfha('status region.yaml');
   const [, taken = ''] = /^Backups: +last taken (.*); no restore proved yet/m.exec(text) ?? [];
   expect(Date.parse(taken) > startedMs, `the status counts a backup or a proof of the former version:\n${text}`);
-  await type('apply FILE --yes', 'update FILE --accept --yes')(scene);
+  await type('apply FILE --yes', 'upgrade-postgres FILE --accept --yes')(scene);
   const region = withVersion(scene, shape.to);
   const next = await findPrimary(region.stage);
   const version = await sqlOn(region.stage, next, 'show server_version');

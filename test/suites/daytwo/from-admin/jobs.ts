@@ -36,7 +36,7 @@ async function runJobs(stage: Stage): Promise<void> {
   const primary = await untilPrimary(stage);
   await takeBackup(stage, primary);
   await Promise.all([
-    runEach(stage, ['backup list', 'wal status FILE', 'wal prune', 'maintenance --plan']),
+    runEach(stage, ['backup list', 'wal status FILE', 'wal prune', 'maintain-tables --plan']),
     runEach(stage, ['backup check', 'backup prove FILE', 'scan']),
   ]);
   await restoreLastCommits(stage, primary);

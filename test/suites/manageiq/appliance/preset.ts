@@ -78,13 +78,13 @@ async function vacuumPurgedTables({ rig, servers }: World): Promise<void> {
   await untilTrue(primary, "pg_stat_get_dead_tuples('event_streams'::regclass) > 0");
   await startStandby(world, primary);
   const says = /event_streams.*25 % of its rows.*binary_blob_parts.*97 % of its TOAST.*unlisted.*100 % of its TOAST/s;
-  await expectJob(world, primary, { run: 'maintenance --plan', says });
+  await expectJob(world, primary, { run: 'maintain-tables --plan', says });
   await expectJob(world, primary, { run: 'maintenance' });
   await untilTrue(
     primary,
     "select sum(n_dead_tup) = 0 from pg_stat_all_tables where relid >= 16384 and schemaname in ('public', 'pg_toast')",
   );
-  await expectJob(world, primary, { run: 'maintenance --plan', says: /^No table and no index is bloated/ });
+  await expectJob(world, primary, { run: 'maintain-tables --plan', says: /^No table and no index is bloated/ });
 }
 
 async function readLimits(): Promise<void> {

@@ -1,4 +1,4 @@
-// Major upgrades by the steps of `cfha update`, without Pacemaker, and moves by a dump.
+// Major upgrades by the steps of `cfha upgrade-postgres`, without Pacemaker, and moves by a dump.
 import { spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -109,7 +109,7 @@ export async function followTakeover(testbed: Testbed): Promise<void> {
   await testbed.power('on', 'db1');
   await reportOverdueAndFailed(pair);
   await untilStandby(pair, 'db1');
-  for (const words of ['backup list', 'backup check', 'maintenance --plan'])
+  for (const words of ['backup list', 'backup check', 'maintain-tables --plan'])
     expect((await runWithFile(pair, words)).includes('on db2'), `${words} has not gone to the primary`);
   expect((await runWithFile(pair, 'status', [0, 3])).includes('last taken 2'), 'the status shows no backup');
 

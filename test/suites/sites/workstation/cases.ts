@@ -41,14 +41,14 @@ async function upgradeAndTakeOver(testbed: Testbed): Promise<void> {
   await pair.sh('db2', 'cfha serve --install');
   await expectCall(pair, 'pause sites.yaml --for 1h --why test --yes', { code: 2, says: 'is outdated' });
   writeSitesFile(pair, { ...keys, failover: { ...keys.failover, rejoin: true } });
-  await underOneSession(pair, () => expectCall(pair, 'upgrade sites.yaml', { says: 'run cfha sites bootstrap' }));
+  await underOneSession(pair, () => expectCall(pair, 'upgrade-cfha sites.yaml', { says: 'run cfha sites bootstrap' }));
   for (const node of testbed.nodes())
     await pair.sh(
       node,
       `! { ls -l /proc/[0-9]*/exe; cat /etc/cfha/global.yaml; } 2>/dev/null | grep -e 'cfha (deleted)' -e rejoin`,
     );
   writeSitesFile(pair, keys);
-  await expectCall(pair, 'upgrade sites.yaml', { says: 'nothing was executed' });
+  await expectCall(pair, 'upgrade-cfha sites.yaml', { says: 'nothing was executed' });
   const rows = await ask(pair, 'db1', 'select count(*) from beats');
   await untilStandby(pair, 'db2');
   await testbed.power('off', 'db1');

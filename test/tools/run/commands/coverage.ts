@@ -25,8 +25,8 @@ const variants = [
   'rejoin --clone',
   'sites rejoin --clone',
   'unlock --accept-loss',
-  'update --back',
-  'update --accept',
+  'upgrade-postgres --back',
+  'upgrade-postgres --accept',
   'backup restore-region --accept',
 ];
 

@@ -22,13 +22,6 @@ it('only these commands of an administrator change something without the record'
   );
 });
 
-it.each([
-  ['upgrade-cfha', 'cfha upgrade'],
-  ['upgrade-postgres', 'cfha update'],
-])('the record keeps %s as %s, which older releases look for', (name, recorded) => {
-  expect(select(name).map(({ node }) => node.releasedName)).toEqual([recorded]);
-});
-
 it.each(['failover', 'confirm-off', 'rejoin', 'unlock', 'cleanup', 'resume', 'sites failover'])(
   'no change keeps %s waiting',
   (name) => {
@@ -62,7 +55,7 @@ it('a file that changes other hosts adds them to the change, and none has a lock
 
 it.each([
   [['update', 'a.yaml', '--command', 'login hunter2', '--reboot', '--yes'], 'a.yaml --command ... --reboot'],
-  [['update', '--set=a=hunter2', 'a.yaml'], '--set ... a.yaml'],
+  [['upgrade-postgres', '--set=a=hunter2', 'a.yaml'], '--set ... a.yaml'],
   [['switchover', '--to', 'db2', '--resource=pg'], '--to db2'],
 ])('records %j as %s', (args, recorded) => {
   expect(

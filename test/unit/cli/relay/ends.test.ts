@@ -52,7 +52,7 @@ it('a lost connection gives no exit code', async () => {
 
 it.each([
   ['echo No route to host >&2; exit 255', 'No route to host'],
-  ['exit 2', 'cfha upgrade'],
+  ['exit 2', 'Install cfha 1.3.0 first'],
 ])('a node that ends with "%s" has its cause reported', async (script, cause) => {
   expect((await connect(['sh', '-c', script])).reply).toEqual({ problem: expect.stringContaining(cause) });
 });

@@ -27,7 +27,7 @@ it.each<[Partial<ChangeEntry>, Partial<ChangeEntry>, boolean]>([
   [{}, { outcome: 'done' }, false],
   [{}, { outcome: 'refused' }, true],
   [{ outcome: 'failed' }, { command: 'cfha switchover', outcome: 'done' }, true],
-  [{}, { command: 'cfha update --dry-run', outcome: 'done' }, true],
+  [{}, { command: 'cfha upgrade-postgres --dry-run', outcome: 'done' }, true],
   [{ command: 'cfha bootstrap' }, { command: 'cfha apply', outcome: 'done' }, false],
   [{ command: 'cfha standby', outcome: 'failed' }, { outcome: 'refused' }, false],
 ])('an update or %j, followed by %j, is unfinished: %s', (first, second, isUnfinished) => {
