@@ -64,7 +64,7 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
   ISOLATED: missingPrimaryRemedy,
   COMPARE_FIRST: missingPrimaryRemedy,
   GIVEN_UP_RUNS:
-    'The monitor of the named node has not stopped its server, for example because it has an older agent. Run `pcs node standby NODE` and `cfha cleanup`, repeat `cfha failover`, and then run `pcs node unstandby NODE`.',
+    'The monitor of the named node has not stopped its server. Run `pcs node standby NODE` and `cfha cleanup`, repeat `cfha failover`, and then run `pcs node unstandby NODE`.',
   TAKEN_BACK:
     'Nothing: the promotion failed before the server became a primary, and the other nodes have their former data status again. The exit reason of `promote` has the cause.',
   TIMELINE_UNRECORDED:

@@ -104,8 +104,5 @@ function buildNodeArgs({ node, command, args, values }: ParsedCall, resource?: s
   }).filter(([name]) => node.options.some((option) => option.name === name));
   const dropped = [...Object.keys({ ...relayOptions, ...timeoutOptions }), ...resolved.map(([name]) => name)];
   const kept = groupWords(args, node.options).filter(({ option = '' }) => !dropped.includes(option));
-  return [
-    ...kept.flatMap(({ words }) => words),
-    ...resolved.map(([option, value]) => `--${option}=${value}`),
-  ];
+  return [...kept.flatMap(({ words }) => words), ...resolved.map(([option, value]) => `--${option}=${value}`)];
 }

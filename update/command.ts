@@ -116,7 +116,8 @@ function refuse(error: unknown, fail: Report): Proposal {
 
 /** Tests a major upgrade on a copy of a standby's data. The region keeps running. */
 function proposeDryRun(region: ConnectedRegion, { procedure }: ProcedurePlan, fail: Report): Proposal {
-  if (procedure.finished.length > 0) throw new OperationalError('--dry-run is for a major upgrade that has not started');
+  if (procedure.finished.length > 0)
+    throw new OperationalError('--dry-run is for a major upgrade that has not started');
   const step = createDryRunStep(region, procedure);
   return {
     plan: [step.says],

@@ -1,6 +1,6 @@
 // Plans the update, upgrade or restore that a command begins or continues. Throws `OperationalError` for a refusal, and
 // changes nothing.
-import { commandsByKind } from '../bootstrap/procedure/guard.ts';
+import { commandsByKind } from '../bootstrap/engine/procedure-guard.ts';
 import { dirname } from 'node:path';
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { findNode, getAttribute, type View } from '../lib/pacemaker/cib/region-view.ts';
@@ -212,7 +212,10 @@ async function describeUpdate(
     !(version >= present),
     `postgres.version is ${version}, but the region runs ${present}. PostgreSQL cannot be downgraded`,
   );
-  refuseIf(isMajor && version === present, 'the region already runs the version of its file. Raise postgres.version there');
+  refuseIf(
+    isMajor && version === present,
+    'the region already runs the version of its file. Raise postgres.version there',
+  );
   refuseIf(
     !isMajor && version > present,
     `postgres.version is ${version}, but the region runs ${present}. For a major upgrade, run cfha upgrade-postgres`,

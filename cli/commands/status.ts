@@ -32,7 +32,10 @@ export const statusDeclaration = declareCommand({
     json: declareSwitch('Print one JSON object for each region'),
     ...statusOptions,
     watch: declareSwitch('Redraw the status every second, with the latest changes; press s to sort, q to quit'),
-    record: { ...declareSwitch('Write the status to a file every few seconds, for cfha serve (used by cfha-status.service)'), hidden: true },
+    record: {
+      ...declareSwitch('Write the status to a file every few seconds, for cfha serve (used by cfha-status.service)'),
+      hidden: true,
+    },
   },
   examples: [
     ['cfha status', 'on any node of the region, as root'],

@@ -1,7 +1,14 @@
 // cfha update and cfha upgrade-postgres. Both run the procedures of update/.
 import { parseAddedSettings } from '../../backup/rules/added-settings.ts';
 import { declareCommand } from '../declaration.ts';
-import { changeOptions, lossOptions, nodeStopOptions, procedureExitCodes, procedureOptions, regionFilePositional } from '../options/shared.ts';
+import {
+  changeOptions,
+  lossOptions,
+  nodeStopOptions,
+  procedureExitCodes,
+  procedureOptions,
+  regionFilePositional,
+} from '../options/shared.ts';
 import { declareText } from '../options/values.ts';
 
 export const upgradePostgresDeclaration = declareCommand({
@@ -12,21 +19,21 @@ export const upgradePostgresDeclaration = declareCommand({
   effect: 'changes data',
   positionals: { file: regionFilePositional },
   options: {
-  ...procedureOptions,
-  ...nodeStopOptions,
-  'dry-run': {
-    type: 'boolean',
-    conflicts: ['back', 'accept'],
-    describe: 'Try the upgrade on a copy of a standby, while clients keep working',
+    ...procedureOptions,
+    ...nodeStopOptions,
+    'dry-run': {
+      type: 'boolean',
+      conflicts: ['back', 'accept'],
+      describe: 'Try the upgrade on a copy of a standby, while clients keep working',
+    },
+    set: {
+      ...declareText('NAME=VALUE: a setting of PostgreSQL for the servers that pg_upgrade starts; may be repeated'),
+      array: true,
+      nargs: 1,
+      coerce: parseAddedSettings,
+      conflicts: ['back', 'accept'],
+    },
   },
-  set: {
-    ...declareText('NAME=VALUE: a setting of PostgreSQL for the servers that pg_upgrade starts; may be repeated'),
-    array: true,
-    nargs: 1,
-    coerce: parseAddedSettings,
-    conflicts: ['back', 'accept'],
-  },
-},
   examples: [
     ['cfha upgrade-postgres region.yaml --dry-run', 'after raising postgres.version'],
     ['cfha upgrade-postgres region.yaml', 'stop the region, upgrade the data, and start it'],

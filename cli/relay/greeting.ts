@@ -14,7 +14,12 @@ import { listUndelayedStandbys } from '../../lib/pacemaker/standbys.ts';
 export async function readGreeting(resource: string): Promise<Greeting> {
   const exec = createSpawnExec();
   const [node, cluster] = await Promise.all([readLocalName(exec), readCluster(resource, exec)]);
-  return { region: parseCorosyncConf(readText('/etc/corosync/corosync.conf') ?? '').name, version: programVersion, node, cluster };
+  return {
+    region: parseCorosyncConf(readText('/etc/corosync/corosync.conf') ?? '').name,
+    version: programVersion,
+    node,
+    cluster,
+  };
 }
 
 async function readCluster(resource: string, exec: Exec): Promise<Greeting['cluster']> {

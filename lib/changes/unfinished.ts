@@ -6,7 +6,14 @@ import { describeOwner, describeStep, formatCall, formatWorkTime, type Work } fr
 const procedures = ['cfha update', 'cfha upgrade-postgres', 'cfha backup restore-region'];
 
 /** These succeed only if no procedure is unfinished. Stored records have `cfha upgrade` for `cfha upgrade-cfha`. */
-const guarded = [...procedures, 'cfha bootstrap', 'cfha apply', 'cfha sites bootstrap', 'cfha upgrade-cfha', 'cfha upgrade'];
+const guarded = [
+  ...procedures,
+  'cfha bootstrap',
+  'cfha apply',
+  'cfha sites bootstrap',
+  'cfha upgrade-cfha',
+  'cfha upgrade',
+];
 
 export const isProcedure = ({ command }: Work): boolean => procedures.includes(command);
 

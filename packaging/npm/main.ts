@@ -1,9 +1,7 @@
-// Builds the parts of the npm package that are not in git: the forwarding pages, and dist/npm with the executable, its
-// SBOM and its notices.
+// Builds the part of the npm package that is not in git: dist/npm with the executable, its SBOM and its notices.
 import { copyFileSync, mkdirSync, rmSync } from 'node:fs';
 import { machine } from 'node:os';
 import { join } from 'node:path';
-import { writeForwardingPages } from '../../scripts/pages/forwards.ts';
 import { findBuildFolder, type Architecture } from '../build-record.ts';
 import { buildExecutableIfStale, writeInventory } from '../executable.ts';
 import { readCommit, readLastVersion, readRelease, repositoryFolder } from '../repository.ts';
@@ -17,5 +15,3 @@ rmSync(folder, { recursive: true, force: true });
 mkdirSync(join(folder, machine()), { recursive: true });
 copyFileSync(join(repositoryFolder, findBuildFolder(architecture), 'cfha'), join(folder, machine(), 'cfha'));
 writeInventory(readCommit() === undefined ? { version: readLastVersion() } : readRelease(), architecture, folder);
-// npm packs each file at its own path, so these pages lie in docs/ until the script `postpack` removes them.
-writeForwardingPages(join(repositoryFolder, 'docs'));

@@ -1,5 +1,4 @@
-// Generates the packaged files that are derived from the code: manual pages, shell completion, JSON Schemas and
-// forwarding pages.
+// Generates the packaged files that are derived from the code: manual pages, shell completion and JSON Schemas.
 //   scripts/with-node scripts/share/main.ts FOLDER [VERSION [DATE]]
 // FOLDER gets the layout of /usr/share, so `man -M FOLDER/man cfha` shows a page.
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -7,7 +6,6 @@ import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { program } from '../../cli/command-list.ts';
 import { omitHidden } from '../../cli/command-tree.ts';
-import { writeForwardingPages } from '../pages/forwards.ts';
 import { buildAgentPage } from './agent-page.ts';
 import { buildCommandPages } from './command-pages.ts';
 import { formatBashCompletion, formatZshCompletion } from './completion.ts';
@@ -35,4 +33,3 @@ for (const [path, content] of generateFiles({ version, date })) {
   mkdirSync(dirname(join(folder, path)), { recursive: true });
   writeFileSync(join(folder, path), content);
 }
-writeForwardingPages(join(folder, 'doc/cfha/docs'));

@@ -4,11 +4,7 @@ import type { Goal } from '../../bootstrap/engine/goal.ts';
 import { describeRegion } from '../../region/file/schema.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { reachGoals, type GoalLoopOutcome, type SideEffects } from '../../bootstrap/engine/goal-loop.ts';
-import {
-  findUnreachedGoals,
-  printPlan,
-  reportUnfinished,
-} from '../../bootstrap/engine/output/run-result.ts';
+import { findUnreachedGoals, printPlan, reportUnfinished } from '../../bootstrap/engine/output/run-result.ts';
 import type { ExitCode } from '../../bootstrap/exit-code.ts';
 import { recordComparisons } from '../../bootstrap/fencing/comparison.ts';
 import type { Facts } from '../../bootstrap/look/facts.ts';

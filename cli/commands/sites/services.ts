@@ -30,9 +30,9 @@ export const serviceDeclarations: readonly Command[] = [
   declareService('storage', 'Run the part of the watch that tests the storage of this site'),
   declareService('auto-rejoin', 'Run the rejoin that the watch starts with failover.rejoin'),
   declareService(
-      'keeper',
-      'Run the service that votes on which site may accept clients; on each witness and each site',
-    ),
+    'keeper',
+    'Run the service that votes on which site may accept clients; on each witness and each site',
+  ),
   declareCommand({
     word: 'prune',
     summary: 'Remove WAL from this site’s archive that is older than archive.days and that nothing needs',

@@ -40,7 +40,10 @@ export function openNodeRelay(
       if ('problem' in login) return login;
       if (closed.signal.aborted) return { problem: 'the connection was closed' };
       relay = openRelay(sshCommand(login, 'none', remoteArgv(login.user, { argv })), dialogue, timeout);
-      return refuseOldNode(relay.reply, sshCommand(login, 'none', remoteArgv(login.user, { argv: [argv[0], '--version'] })));
+      return refuseOldNode(
+        relay.reply,
+        sshCommand(login, 'none', remoteArgv(login.user, { argv: [argv[0], '--version'] })),
+      );
     }),
     run: async (args) => relay?.run(args),
     close: () => {

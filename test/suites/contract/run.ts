@@ -1,37 +1,26 @@
-// Programs that were written against a release keep working: every recorded fact holds, and every fact is recorded.
-import { root } from '../../harness/checkout.ts';
+// The JSON that cfha prints, serves or stores has the keys of the snapshot, so each change of a key shows in a diff.
+import { readFileSync } from 'node:fs';
 import { say } from '../../harness/suite/case.ts';
 import { countsLine, countVerdicts } from '../../harness/suite/counts.ts';
-import { findBrokenFacts, findNewFacts } from './facts.ts';
-import { findUnlistedPrinters } from './json/values.ts';
-import { readExceptions, readRecordings } from './recordings.ts';
-import { readSources } from './sources.ts';
-import { deriveFacts } from './surface.ts';
+import { readSources } from './json/sources.ts';
+import { findEmptyOutputs, findUnlistedPrinters, listJsonKeys, snapshotFile } from './json/values.ts';
 
-function expectNone(problem: string, facts: readonly string[]): 'passed' | 'failed' {
-  if (facts.length === 0) return 'passed';
-  say([`FAIL ${problem}`, ...facts].join('\n     '));
+function expectNone(problem: string, lines: Iterable<string>): 'passed' | 'failed' {
+  const found = [...lines];
+  if (found.length === 0) return 'passed';
+  say([`FAIL ${problem}`, ...found].join('\n     '));
   return 'failed';
 }
 
-const sources = readSources(root);
-const current = await deriveFacts(root, sources);
-const recordings = readRecordings();
-const recorded = [...recordings.values()].flat();
-const broken = new Set(findBrokenFacts(recorded, current));
-const exceptions = new Set(readExceptions());
-const breaks = broken.difference(exceptions);
+const sources = readSources();
+const current = new Set(listJsonKeys(sources));
+const recorded = new Set(readFileSync(snapshotFile, 'utf8').trimEnd().split('\n'));
 
 const counts = countVerdicts([
-  ...recordings.entries().map(([release, facts]) =>
-    expectNone(
-      `gone or changed since ${release}.facts`,
-      facts.filter((fact) => breaks.has(fact)),
-    ),
-  ),
-  expectNone('not recorded; run: npm run contract', findNewFacts(recorded, current)),
+  expectNone('gone or changed; if that is intended, run: npm run contract', recorded.difference(current)),
+  expectNone('not in the snapshot; run: npm run contract', current.difference(recorded)),
   expectNone('prints JSON, and is missing in json/outputs.ts', findUnlistedPrinters(sources)),
-  expectNone('needless in exceptions.txt', [...exceptions.difference(broken)]),
+  expectNone('is in json/outputs.ts, and has no JSON at that place', findEmptyOutputs(sources)),
 ]);
 say(countsLine(counts));
 process.exitCode = counts.failed === 0 ? 0 : 1;

@@ -93,7 +93,7 @@ export const parts: readonly Part[] = [
     args: ['test/tools/run/commands/run.ts'],
     computes: true,
   },
-  { ...check('contract', 'commands, outputs and files keep what each release had'), computes: true },
+  { ...check('contract', 'the JSON has the keys of its snapshot'), computes: true },
   { ...check('shell', 'every shell program that runs on a node (shellcheck)'), computes: true },
   inFastRun({
     ...check('wording', 'the words of the field, in code, tests and pages', [...sourceFolders, 'docs', '*.md']),
@@ -105,10 +105,14 @@ export const parts: readonly Part[] = [
     testbed: 'own',
     inDefaultRun: 'always',
   }),
-  suite('update', 'cfha update and upgrade-postgres on the testbed: node by node, and major versions, killed at every step', {
-    testbed: 'own',
-    inDefaultRun: 'in turn',
-  }),
+  suite(
+    'update',
+    'cfha update and upgrade-postgres on the testbed: node by node, and major versions, killed at every step',
+    {
+      testbed: 'own',
+      inDefaultRun: 'in turn',
+    },
+  ),
   suite('region', 'a region survives', { testbed: 'test', inDefaultRun: 'in turn', timed: true }),
   suite('sites', 'the pair of sites without a cluster manager: cuts, lost power, failback; never two open gates', {
     testbed: 'own',
@@ -223,7 +227,10 @@ export const parts: readonly Part[] = [
     'takeover',
     'a change of the primary with real servers: long transactions, counters, the cache, the clients of drills',
   ),
-  suite('maintenance', 'cfha maintain-tables and cfha scan with real servers: bloat, the governor, kills, changed bytes'),
+  suite(
+    'maintenance',
+    'cfha maintain-tables and cfha scan with real servers: bloat, the governor, kills, changed bytes',
+  ),
   suite('manageiq', 'cfha feed with tables and migrations in the shapes of ManageIQ'),
   suite('bring', 'databases of other major versions become those of a region'),
   suite('access', 'access rules, roles and databases of a region file on a real server'),

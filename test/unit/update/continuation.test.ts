@@ -69,7 +69,9 @@ describe('a major upgrade', () => {
     const [raised, lowered] = [new PretendRegion(17), new PretendRegion(15)];
     await raised.run({}, 'dry-run');
     lowered.record = raised.record;
-    await expect(lowered.plan()).rejects.toThrow('a major upgrade is unfinished. Continue it with cfha upgrade-postgres');
+    await expect(lowered.plan()).rejects.toThrow(
+      'a major upgrade is unfinished. Continue it with cfha upgrade-postgres',
+    );
   });
 
   it.each<(typeof obstacles)[number]>([

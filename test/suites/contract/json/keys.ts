@@ -1,6 +1,5 @@
-// Describes the JSON of TypeScript types: a fact for each key with its types, and one for each fixed word.
+// Describes the JSON of TypeScript types: a line for each key with its types, and one for each fixed word.
 import ts from 'typescript';
-import { formatLimit } from '../facts.ts';
 
 type Walk = Readonly<{ checker: ts.TypeChecker; printsNull: boolean; parents: readonly ts.Type[] }>;
 type Child = readonly [step: string, type: ts.Type];
@@ -44,7 +43,7 @@ function locateKey(
   const isCommon = forms.every(
     (other) => other.getProperty('code') === undefined || other.getProperty(step.slice(1)) !== undefined,
   );
-  return isCommon ? path + step : `json message ${code.value} $${step}`;
+  return isCommon ? path + step : `message ${code.value} $${step}`;
 }
 
 function listChildren(type: ts.Type, checker: ts.TypeChecker): readonly Child[] {
@@ -59,7 +58,7 @@ function listChildren(type: ts.Type, checker: ts.TypeChecker): readonly Child[] 
   ];
 }
 
-/** Returns the facts of a value that has one of `types`. Codes are left out, because they are facts of their own. */
+/** Returns the lines of a value that has one of `types`. Codes are left out, because docs/messages.md lists them. */
 export function describeKeys(path: string, types: readonly ts.Type[], walk: Walk): readonly string[] {
   const { checker, printsNull, parents } = walk;
   const forms = [...new Set(types.flatMap(listAlternatives))];
@@ -70,11 +69,9 @@ export function describeKeys(path: string, types: readonly ts.Type[], walk: Walk
     .filter((form) => !parents.includes(form))
     .flatMap((form) => listChildren(form, checker).map(([step, type]) => ({ path, form, step, type })));
   const inner = { ...walk, parents: [...parents, ...forms] };
+  const printed = new Set(kinds.map((kind) => (printsNull && kind === 'absent' ? 'null' : kind)));
   return [
-    formatLimit(
-      path,
-      kinds.map((kind) => (printsNull && kind === 'absent' ? 'null' : kind)),
-    ),
+    `${path}: ${[...printed].toSorted().join(' | ')}`,
     ...words.map((word) => `${path} may be "${word}"`),
     ...Map.groupBy(children, (child) => locateKey(child, forms, checker))
       .entries()

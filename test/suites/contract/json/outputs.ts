@@ -1,5 +1,4 @@
-// Where the product builds the JSON that it prints, serves or stores. Today's place comes first, and those of earlier
-// releases follow.
+// Where the product builds the JSON that it prints, serves or stores.
 
 export type Output = Readonly<{
   name: string;
@@ -18,31 +17,25 @@ export type Output = Readonly<{
 
 const job = { at: /^job\.print\(/, after: 'text' } as const;
 const reported = { at: /^report\(/, after: 'event' } as const;
-const bootstrap = ['bootstrap/engine/output/printer.ts', 'bootstrap/print.ts'];
-const dayTwo = ['operate/command-run.ts', 'cli/commands/region.ts'];
 
 const printed: readonly Output[] = [
-  {
-    name: 'status',
-    paths: ['status/command.ts', 'operate/observation/status-json.ts', 'cli/commands/status.ts'],
-    printsNull: true,
-  },
+  { name: 'status', paths: ['status/command.ts'], printsNull: true },
   { name: 'status FILE', paths: ['status/present/remote/remote-status.ts', 'status/present/remote/ssh-region.ts'] },
   { name: 'status --host', paths: ['status/present/remote/fleet.ts'] },
-  { name: 'explain', paths: ['explain/command.ts', 'operate/explain.ts', 'cli/commands/explain.ts'] },
-  { name: 'explain CODE', paths: ['explain/documented-message.ts', 'operate/messages/documented-message.ts'] },
-  { name: 'history --changes', paths: ['history/change-report.ts', 'operate/history/change-report.ts'] },
-  { name: 'history', paths: ['history/report.ts', 'operate/history/report.ts'] },
-  { name: 'diagnose', paths: ['diagnose/command.ts', 'support/diagnose/command.ts'] },
-  { name: 'report', paths: ['report/answers.ts', 'support/report/answers.ts'], at: /^json: (?!z\.)/ },
-  { name: 'verify', paths: ['verify/report/json.ts', 'cli/commands/drills.ts', 'cli/commands/global-verify.ts'] },
-  { name: 'verify --static', paths: ['verify/static/command.ts', 'cli/commands/verify.ts'] },
-  { name: 'bootstrap', paths: bootstrap },
-  { name: 'bootstrap', paths: bootstrap, at: /^line\(/, after: 'event' },
-  { name: 'day-two', paths: ['lib/command/plan.ts', ...dayTwo] },
-  { name: 'day-two', paths: ['roles/change/', 'operate/change/'], at: /^report\(/, after: 'event' },
-  { name: 'day-two event=plan', paths: ['roles/change/', 'operate/change/'], at: /^plan = / },
-  { name: 'migrate', paths: ['migrate/', 'operate/migration/'], at: /^report\(/, after: 'event' },
+  { name: 'explain', paths: ['explain/command.ts'] },
+  { name: 'explain CODE', paths: ['explain/documented-message.ts'] },
+  { name: 'history --changes', paths: ['history/change-report.ts'] },
+  { name: 'history', paths: ['history/report.ts'] },
+  { name: 'diagnose', paths: ['diagnose/command.ts'] },
+  { name: 'report', paths: ['report/answers.ts'], at: /^json: (?!z\.)/ },
+  { name: 'verify', paths: ['verify/report/json.ts'] },
+  { name: 'verify --static', paths: ['verify/static/command.ts'] },
+  { name: 'bootstrap', paths: ['bootstrap/engine/output/printer.ts'] },
+  { name: 'bootstrap', paths: ['bootstrap/engine/output/printer.ts'], at: /^line\(/, after: 'event' },
+  { name: 'day-two', paths: ['lib/command/plan.ts'] },
+  { name: 'day-two', paths: ['roles/change/'], at: /^report\(/, after: 'event' },
+  { name: 'day-two event=plan', paths: ['roles/change/'], at: /^plan = / },
+  { name: 'migrate', paths: ['migrate/'], at: /^report\(/, after: 'event' },
   {
     name: 'verify --undo',
     paths: ['verify/drills/terminal.ts', 'verify/sites/command.ts'],
@@ -50,32 +43,23 @@ const printed: readonly Output[] = [
     after: 'event',
   },
   { name: 'update', paths: ['update/command.ts'], at: /^(report|fail)\(/, after: 'text' },
-  { name: 'day-two', paths: dayTwo, at: /^event\(/, after: 'event' },
   { name: 'update', paths: ['update/command.ts'] },
-  { name: 'wal status', paths: ['wal/administration.ts', 'cli/commands/wal.ts'], at: /^JSON\.stringify\(status/ },
-  {
-    name: 'wal prune',
-    paths: ['wal/prune/pruning-text.ts', 'wal/pruning-text.ts', 'cli/commands/wal.ts'],
-    at: /^JSON\.stringify\(\{/,
-  },
+  { name: 'wal status', paths: ['wal/administration.ts'], at: /^JSON\.stringify\(status/ },
+  { name: 'wal prune', paths: ['wal/prune/pruning-text.ts'], at: /^JSON\.stringify\(\{/ },
   { name: 'wal init', paths: ['wal/administration.ts'], ...reported },
-  { name: 'certificates', paths: ['certificates/command.ts', 'clients/certificates/command.ts'], ...reported },
-  { name: 'serve --install', paths: ['serve/installation.ts', 'health/installation.ts'], ...reported },
+  { name: 'certificates', paths: ['certificates/command.ts'], ...reported },
+  { name: 'serve --install', paths: ['serve/installation.ts'], ...reported },
   { name: 'watcher --install', paths: ['watcher/service.ts'], ...reported },
   { name: 'backup', paths: ['backup/commands.ts', 'backup/take.ts'], ...job },
   { name: 'backup restore', paths: ['backup/restore.ts'], ...job },
   { name: 'backup restore-table', paths: ['backup/table/command.ts'], ...job },
   { name: 'backup proof', paths: ['backup/proof.ts'], ...job },
-  { name: 'maintenance', paths: ['maintenance/commands.ts'], ...job },
-  { name: 'scan', paths: ['maintenance/scan/', 'maintenance/scan.ts'], ...job },
+  { name: 'maintain-tables', paths: ['maintenance/commands.ts'], ...job },
+  { name: 'scan', paths: ['maintenance/scan/'], ...job },
   { name: 'feed', paths: ['lib/command/plan.ts', 'feed/commands/feed-command.ts'] },
   { name: 'feed', paths: ['feed/commands/', 'feed/service/'], at: /^(\w+\.)*report\(/, after: 'event' },
   { name: 'feed status', paths: ['feed/commands/status.ts'] },
-  {
-    name: 'sites status',
-    paths: ['sites/status/command.ts', 'sites/host-commands.ts', 'cli/commands/global.ts'],
-    at: /^JSON\.stringify\(found/,
-  },
+  { name: 'sites status', paths: ['sites/status/command.ts', 'sites/host-commands.ts'], at: /^JSON\.stringify\(found/ },
   { name: 'sites status --both', paths: ['sites/status/command.ts'], at: /^JSON\.stringify\(report/ },
   { name: 'status SITES', paths: ['sites/remote/status.ts'], at: /^JSON\.stringify\(toRegionForm/ },
   { name: 'sites archive', paths: ['sites/archive/commands.ts'] },
@@ -83,29 +67,25 @@ const printed: readonly Output[] = [
 ];
 
 const served: readonly Output[] = [
-  { name: '/primary', paths: ['serve/answer.ts', 'health/answer.ts', 'health/question.ts'], at: /^body$/ },
-  { name: '/cluster', paths: ['serve/answer.ts', 'health/answer.ts'], at: /^body: buildPatroniCluster/ },
-  { name: '/status', paths: ['serve/server.ts', 'health/server.ts'], at: /^body: buildNodeStatusBody/ },
-  { name: '/history', paths: ['serve/server.ts', 'health/server.ts'], at: /^body: timelines/ },
-  { name: '/events', paths: ['serve/server.ts', 'health/server.ts'], at: /^body: events/ },
-  { name: 'bad request', paths: ['serve/paths.ts', 'health/paths.ts', 'health/question.ts'], at: /^body: \{/ },
-  { name: 'monitoring.events', paths: ['history/recorder/outbox.ts', 'operate/recorder/outbox.ts'], at: /^named = / },
+  { name: '/primary', paths: ['serve/answer.ts'], at: /^body$/ },
+  { name: '/cluster', paths: ['serve/answer.ts'], at: /^body: buildPatroniCluster/ },
+  { name: '/status', paths: ['serve/server.ts'], at: /^body: buildNodeStatusBody/ },
+  { name: '/history', paths: ['serve/server.ts'], at: /^body: timelines/ },
+  { name: '/events', paths: ['serve/server.ts'], at: /^body: events/ },
+  { name: 'bad request', paths: ['serve/paths.ts'], at: /^body: \{/ },
+  { name: 'monitoring.events', paths: ['history/recorder/outbox.ts'], at: /^named = / },
 ];
 
 const stored: readonly Output[] = [
-  { name: 'stored rejoin', paths: ['agent/act/rejoin.ts', 'agent/act-rejoin.ts'] },
-  { name: 'stored archive mark', paths: ['wal/archive-contents/mark.ts', 'wal/mark.ts'] },
-  { name: 'stored standby note', paths: ['wal/archive-contents/standby-notes.ts', 'wal/notes.ts'] },
+  { name: 'stored rejoin', paths: ['agent/act/rejoin.ts'] },
+  { name: 'stored archive mark', paths: ['wal/archive-contents/mark.ts'] },
+  { name: 'stored standby note', paths: ['wal/archive-contents/standby-notes.ts'] },
   { name: 'stored backup', paths: ['wal/archive-contents/backups.ts'] },
   { name: 'stored procedure', paths: ['node/procedure/record.ts', 'update/procedure.ts'] },
   { name: 'stored monitoring', paths: ['bootstrap/services/monitoring.ts'] },
-  { name: 'stored gate', paths: ['sites/gate/deadline.ts', 'sites/gate/gate.ts', 'global/gate.ts'] },
-  { name: 'stored site', paths: ['sites/site/saved-state.ts', 'global/state.ts'] },
-  {
-    name: 'stored vote',
-    paths: ['sites/lease/protocol.ts', 'global/keeper.ts'],
-    at: /^JSON\.stringify\((\{ epoch|memory)/,
-  },
+  { name: 'stored gate', paths: ['sites/gate/deadline.ts', 'sites/gate/gate.ts'] },
+  { name: 'stored site', paths: ['sites/site/saved-state.ts'] },
+  { name: 'stored vote', paths: ['sites/lease/protocol.ts'], at: /^JSON\.stringify\((\{ epoch|memory)/ },
   { name: 'stored feed', paths: ['feed/rules/continuity.ts'] },
 ];
 

@@ -1,6 +1,8 @@
 // Finds the values of each JSON output in the sources, and their types.
+import { join } from 'node:path';
 import ts from 'typescript';
-import { listNodes, type Sources } from '../sources.ts';
+import { root } from '../../../harness/checkout.ts';
+import { listNodes, type Sources } from './sources.ts';
 import { describeKeys, listAlternatives } from './keys.ts';
 import { outputs, type Output } from './outputs.ts';
 
@@ -8,15 +10,27 @@ type Value = Readonly<{ name: string; node: ts.Node }>;
 
 const hasPath = ({ paths }: Output, path: string): boolean => paths.some((start) => path.startsWith(start));
 
-export function listJsonFacts({ checker, nodesByPath }: Sources): readonly string[] {
-  return outputs.flatMap((output) => {
-    const nodes = [...nodesByPath].flatMap(([path, all]) => (hasPath(output, path) ? all : []));
-    const values = nodes.flatMap((node) => findValues(node, output, checker));
-    return [...Map.groupBy(values, ({ name }) => name)].flatMap(([name, found]) => {
-      const types = found.flatMap(({ node }) => findTypes(node, checker));
-      return describeKeys(`json ${name} $`, types, { checker, printsNull: output.printsNull === true, parents: [] });
-    });
+export const snapshotFile = join(root, 'test/recordings/json-keys.txt');
+
+function describeOutput(output: Output, { checker, nodesByPath }: Sources): readonly string[] {
+  const nodes = [...nodesByPath].flatMap(([path, all]) => (hasPath(output, path) ? all : []));
+  const values = nodes.flatMap((node) => findValues(node, output, checker));
+  return [...Map.groupBy(values, ({ name }) => name)].flatMap(([name, found]) => {
+    const types = found.flatMap(({ node }) => findTypes(node, checker));
+    return describeKeys(`${name} $`, types, { checker, printsNull: output.printsNull === true, parents: [] });
   });
+}
+
+/** Returns the lines of the snapshot. */
+export function listJsonKeys(sources: Sources): readonly string[] {
+  return [...new Set(outputs.flatMap((output) => describeOutput(output, sources)))].toSorted();
+}
+
+/** Returns the outputs whose code has moved or gone, and whose keys the snapshot would therefore lose. */
+export function findEmptyOutputs(sources: Sources): readonly string[] {
+  return outputs
+    .filter((output) => describeOutput(output, sources).length === 0)
+    .map(({ name, paths }) => `${name}: ${paths.join(', ')}`);
 }
 
 /** Returns the files that choose between text and JSON, or print for a job, and that no output names. */

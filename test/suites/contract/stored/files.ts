@@ -35,19 +35,17 @@ export function getSpec(read: unknown): unknown {
   return read.spec;
 }
 
-/**
- * Keys whose default has changed. A running region keeps the former value, and bootstrap/defaults/ offers the new one.
- */
-const offeredDefaults = ['max_worker_processes'];
+/** Keys whose default has changed since a release. `cfha apply` gives a running region the new value. */
+const changedDefaults = ['max_worker_processes'];
 
 /** Returns what must be read again. An empty mapping means the same as a missing one. */
 function selectLastingValues(spec: unknown, text: string): unknown {
-  const offered = offeredDefaults.filter((key) => !text.includes(key));
+  const changed = changedDefaults.filter((key) => !text.includes(key));
   // A role without this key keeps the login that an earlier release has given it.
   const isDefaultLogin = (key: string, value: unknown): boolean =>
     key === 'login' && value === true && !/login"?: *true/.test(text);
   return JSON.parse(JSON.stringify(spec), (key, value: unknown) =>
-    offered.includes(key) || isDefaultLogin(key, value) || JSON.stringify(value) === '{}' ? undefined : value,
+    changed.includes(key) || isDefaultLogin(key, value) || JSON.stringify(value) === '{}' ? undefined : value,
   );
 }
 

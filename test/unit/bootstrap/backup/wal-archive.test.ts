@@ -1,8 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import {
-  formatArchiveSettings,
-  listArchiveConfigFiles,
-} from '../../../../bootstrap/backup/archive/files.ts';
+import { formatArchiveSettings, listArchiveConfigFiles } from '../../../../bootstrap/backup/archive/files.ts';
 import { findConsistencyProblems } from '../../../../region/file/consistency.ts';
 import { buildDesiredConfiguration } from '../../../../bootstrap/cluster/cib/desired-configuration.ts';
 import { listGoals } from '../../../../bootstrap/plan.ts';

@@ -54,7 +54,9 @@ describe('Corosync’s timeouts', () => {
       'db2: set the timers of Corosync’s links',
       'db1: change the copy: property set dc-deadtime=3s',
     ]);
-    expect(fast.jobFiles.map(({ content }) => content).join()).toContain('watcher --resource=postgresql --storage-limit=30\n');
+    expect(fast.jobFiles.map(({ content }) => content).join()).toContain(
+      'watcher --resource=postgresql --storage-limit=30\n',
+    );
     expect(safe.jobFiles.map(({ content }) => content).join()).toContain(
       'watcher --resource=postgresql --storage-limit=30 --report-only\n',
     );

@@ -1,24 +1,25 @@
-// The product's sources of a tree, with their types.
+// The product's sources, with their types.
 import { join, relative } from 'node:path';
 import ts from 'typescript';
+import { root } from '../../../harness/checkout.ts';
 
 export type Sources = Readonly<{
   checker: ts.TypeChecker;
-  /** All syntax nodes of each file, by the file's path in the tree. */
+  /** All syntax nodes of each file, by the file's path in the checkout. */
   nodesByPath: ReadonlyMap<string, readonly ts.Node[]>;
 }>;
 
-export function readSources(tree: string): Sources {
-  const { config } = ts.readConfigFile(join(tree, 'tsconfig.json'), (file) => ts.sys.readFile(file)) as {
+export function readSources(): Sources {
+  const { config } = ts.readConfigFile(join(root, 'tsconfig.json'), (file) => ts.sys.readFile(file)) as {
     config: { compilerOptions: unknown };
   };
-  const { options } = ts.convertCompilerOptionsFromJson(config.compilerOptions, tree);
-  const host = { ...ts.createCompilerHost(options), getCurrentDirectory: () => tree };
-  const program = ts.createProgram([join(tree, 'cli/entry.ts')], options, host);
+  const { options } = ts.convertCompilerOptionsFromJson(config.compilerOptions, root);
+  const host = { ...ts.createCompilerHost(options), getCurrentDirectory: () => root };
+  const program = ts.createProgram([join(root, 'cli/entry.ts')], options, host);
   const own = program.getSourceFiles().filter((file) => !file.isDeclarationFile);
   return {
     checker: program.getTypeChecker(),
-    nodesByPath: new Map(own.map((file) => [relative(tree, file.fileName), listNodes(file)])),
+    nodesByPath: new Map(own.map((file) => [relative(root, file.fileName), listNodes(file)])),
   };
 }
 
