@@ -111,7 +111,7 @@ function placeInArchive(request: ArchiveCommandArguments, header: WalHeader | un
 }
 
 function writeCopy(
-  { path, directory, compression, part }: ArchiveCommandArguments & { readonly part: string },
+  { path, compression, part }: ArchiveCommandArguments & { readonly part: string },
   header: WalHeader | undefined,
   disk: FileSystem,
 ): void {

@@ -1,6 +1,7 @@
 // The order of what a major upgrade does besides pg_upgrade: poolers, statistics and the first backup.
 import { expect, it } from '@jest/globals';
 import type { Hosts } from '../../../lib/host/hosts.ts';
+import { planProcedure } from '../../../update/plan.ts';
 import { describeUpgradePause } from '../../../update/poolers.ts';
 import { createStep, runRemainingSteps } from '../../../update/procedure.ts';
 import { addStatistics } from '../../../update/statistics.ts';
@@ -27,21 +28,23 @@ it.each([
 ])('an upgrade with %j that fails after its stop does not leave the poolers paused', async (request, events) => {
   const { pretend, region } = aRegion();
   pretend.hasAllWal = false;
-  await expect(runRemainingSteps(region, await region.plan(request))).rejects.toThrow('has not replayed');
+  await expect(runRemainingSteps(region, await planProcedure(region, { ...request, isMajor: true }))).rejects.toThrow(
+    'has not replayed',
+  );
   expect(pretend.events.slice(-events.length)).toEqual(events);
   expect(pretend.events.includes('pause')).toBe(events.includes('pause'));
 });
 
 it('the plan names the limit of the pause, and ends with a backup', async () => {
   const { region } = aRegion();
-  const plan = await region.plan();
+  const plan = await planProcedure(region, { isMajor: true });
   expect(await describeUpgradePause(region, plan)).toEqual(['describe', expect.stringContaining('more than 100 s')]);
   expect(plan.steps.slice(-4).map(({ id }) => id)).toEqual(['clone:db1', 'analyze', 'point-jobs', 'backup']);
 });
 
 it('the statistics begin with the clones, and do not delay them', async () => {
   const { region } = aRegion();
-  const { procedure } = await region.plan();
+  const { procedure } = await planProcedure(region, { isMajor: true });
   const { promise, resolve } = Promise.withResolvers<{ code: number; stdout: string; stderr: string }>();
   const asked: string[] = [];
   const run: Hosts['run'] = (_, { argv, isBeside }) => {

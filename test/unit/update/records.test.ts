@@ -209,8 +209,10 @@ describe('a record', () => {
   it('keeps the values of --set until a later run names others', async () => {
     const region = afterSteps('major', major.slice(0, 3));
     await runOneStep(region, { settings: { work_mem: 'a=b' } });
-    expect((await planProcedure(region, {})).procedure.settings).toEqual(['work_mem=a=b']);
-    expect((await planProcedure(region, { settings: { jit: 'off' } })).procedure.settings).toEqual(['jit=off']);
+    expect((await planProcedure(region, requests.major)).procedure.settings).toEqual(['work_mem=a=b']);
+    expect((await planProcedure(region, { ...requests.major, settings: { jit: 'off' } })).procedure.settings).toEqual([
+      'jit=off',
+    ]);
   });
 
   it('refuses an option that would reboot a node which is back in the cluster', async () => {
@@ -283,8 +285,8 @@ describe('after a change of the nodes', () => {
     ['has not finished adding or removing db2', cib.replace('</constraints>', `${ban}$&`)],
   ])('no procedure starts, continues or goes back: %s', async (text, cluster) => {
     await expect(planProcedure(aRegion({}, cluster), requests.restore)).rejects.toThrow(text);
-    await expect(planProcedure(aRegion(awaiting({ done: [] }), cluster), {})).rejects.toThrow(text);
-    await expect(planProcedure(aRegion(awaiting(), cluster), { back: true })).rejects.toThrow(text);
+    await expect(planProcedure(aRegion(awaiting({ done: [] }), cluster), requests.major)).rejects.toThrow(text);
+    await expect(planProcedure(aRegion(awaiting(), cluster), { ...requests.major, back: true })).rejects.toThrow(text);
   });
 
   it('--back needs the former data, which a new machine lacks', async () => {
@@ -293,14 +295,18 @@ describe('after a change of the nodes', () => {
       command.input?.includes('/pg/15/main.cfha-former') === true
         ? Promise.resolve({ code: 0, stdout: '{"answer":false}', stderr: '' })
         : region.hosts.run(node, command);
-    const planned = planProcedure({ ...region, hosts: { ...region.hosts, run } }, { back: true });
+    const planned = planProcedure({ ...region, hosts: { ...region.hosts, run } }, { ...requests.major, back: true });
     await expect(planned).rejects.toThrow('db1 no longer has /pg/15/main.cfha-former');
   });
 
   it('--back needs the former primary as a node that may be promoted', async () => {
-    await expect(planProcedure(aRegion(awaiting({ primary: 'db0' })), { back: true })).rejects.toThrow('needs db0');
+    await expect(
+      planProcedure(aRegion(awaiting({ primary: 'db0' })), { ...requests.major, back: true }),
+    ).rejects.toThrow('needs db0');
     const meta = '<meta_attributes id="roles"><nvpair name="cfha-readers" value="db1"/></meta_attributes>';
     const cluster = cib.replace(/<primitive [^>]*pgsql"[^>]*>/, `$&${meta}`);
-    await expect(planProcedure(aRegion(awaiting(), cluster), { back: true })).rejects.toThrow('is a reader now');
+    await expect(planProcedure(aRegion(awaiting(), cluster), { ...requests.major, back: true })).rejects.toThrow(
+      'is a reader now',
+    );
   });
 });

@@ -14,7 +14,7 @@ import {
   storedRepositories,
   type BuiltRegion,
 } from '../../../harness/packages/stored.ts';
-import { aContext, PretendHosts } from '../pretend-hosts.ts';
+import { aContext, PretendHosts } from '../../bootstrap/pretend-hosts.ts';
 
 function toContext(keys: object, { configuration }: BuiltRegion) {
   const parameters = Object.values(configuration.resources ?? {}).find(
