@@ -19,7 +19,7 @@ export type WalArchive =
       readonly by: 'cfha';
       readonly directory: string;
       readonly keepDays: number;
-      readonly compression?: Compression | undefined;
+      readonly compression: Compression;
     }
   | { readonly by: 'repository'; readonly repository: Repository }
   | { readonly by: 'own'; readonly archiveCommand: string; readonly restoreCommand: string };
@@ -37,7 +37,7 @@ function readArchiveKeys({ postgres: { archive } }: RegionSpec): WalArchive | un
     directory,
     keep_days,
     keepDays,
-    compression,
+    compression = 'none',
     archive_command: archiveCommand,
     restore_command: restoreCommand,
   } = archive ?? {};

@@ -26,7 +26,7 @@ export type Defect = z.infer<typeof defectSchema>;
 const schema = z.object({
   defects: z.array(defectSchema),
   /** Settings that are defects only where the primary has better ones. */
-  weaknesses: z.array(defectSchema),
+  weaknesses: z.array(defectSchema).default([]),
   /** The versions of the libraries by which the databases sort text. */
   sorting: recordOf(z.string()),
   /** The rules of pg_hba.conf for clients on other hosts, in their order. */

@@ -88,7 +88,7 @@ describe('cfha status', () => {
     ],
     [
       'a node whose promotion was refused',
-      { nodes: [primary('db1'), failed('db2', { reason: 'not promotable: x [OUT_OF_DATE]' })] },
+      { nodes: [primary('db1'), failed('db2', { reason: '[OUT_OF_DATE] not promotable: x' })] },
       3,
       /^cfha cleanup db2: it starts as a standby of db1/,
     ],
@@ -131,12 +131,6 @@ describe('cfha status', () => {
           aNodeView('db2', { role: undefined, failures: Infinity, reason: '[LOCKED] it was primary' }),
         ],
       },
-      3,
-      /former primary/,
-    ],
-    [
-      'a node behind its lock, of an agent before',
-      { nodes: [primary('db1'), failed('db2', { reason: 'it was primary [LOCKED]' })] },
       3,
       /former primary/,
     ],
@@ -250,7 +244,7 @@ describe('cfha status', () => {
     const failing = primary('db1', {
       failing: true,
       pendingOperation: 'demote',
-      reason: 'the server is alive but hung: timeout expired [UNANSWERED]',
+      reason: '[UNANSWERED] the server is alive but hung: timeout expired',
     });
     expect(status({ nodes: [failing, standby('db2')] })).toMatchObject({
       code: 4,

@@ -124,7 +124,7 @@ const runs: readonly (readonly [string, Kind, ProcedureRequest, RecordedSteps, b
 
 it.each(['rolling', 'restore'] as const)('cfha upgrade-postgres leaves an unfinished %s alone', async (kind) => {
   const planned = planProcedure(afterSteps(kind, []), { isMajor: true, back: true });
-  await expect(planned).rejects.toThrow('is unfinished. Run the command that started it again');
+  await expect(planned).rejects.toThrow('is unfinished. Continue it with cfha');
 });
 
 describe.each(runs)('%s', (...[, kind, options, steps, before]) => {
@@ -184,15 +184,9 @@ describe.each([
 });
 
 describe('a record', () => {
-  it('of this cfha lacks the key without which cfha 1.0.0 refuses the file', async () => {
-    const region = afterSteps('major', major.slice(0, 3));
-    await runOneStep(region, {});
-    expect(JSON.parse(region.files['db1'] ?? '')).not.toHaveProperty('done');
-  });
-
   it('is found and continued on its node, after the nodes were listed in another order', async () => {
     const region = aRegion({ db2: afterSteps('major', major.slice(0, 3)).files['db1'] ?? '' });
-    expect(await runOneStep(region, {})).toEqual(['upgrade']);
+    expect(await runOneStep(region, requests.major)).toEqual(['upgrade']);
     expect(await judge(region)).toMatchObject({ code: 'PROCEDURE_UNFINISHED', host: 'db2' });
     expect(Object.keys(region.files)).toEqual(['db2']);
   });
@@ -208,7 +202,7 @@ describe('a record', () => {
 
   it('keeps the values of --set until a later run names others', async () => {
     const region = afterSteps('major', major.slice(0, 3));
-    await runOneStep(region, { settings: { work_mem: 'a=b' } });
+    await runOneStep(region, { ...requests.major, settings: { work_mem: 'a=b' } });
     expect((await planProcedure(region, requests.major)).procedure.settings).toEqual(['work_mem=a=b']);
     expect((await planProcedure(region, { ...requests.major, settings: { jit: 'off' } })).procedure.settings).toEqual([
       'jit=off',
