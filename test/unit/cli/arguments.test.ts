@@ -47,7 +47,7 @@ it.each([
   ['feed status --region 1 --region 2 1 --watch 1min', { region: [2, 1], watch: 60 }],
   ['upgrade-postgres r.yaml --set work_mem=1 --set work_mem=2 --set work_mem=1', { set: { work_mem: '1' } }],
   ['check lag -w 5 --warning 5 -c7', { warning: '5', critical: '7' }],
-  ['wal prune --dryRun=yes', { plan: true }],
+  ['upgrade-postgres r.yaml --dryRun=yes', { dryRun: true }],
   ['wal prune --plan=yes --json=0 --keep-days 2w', { plan: true, json: false, keepDays: 14 }],
   ['resume --yes --no-yes', { yes: false }],
   ['resume --yes false', { yes: false }],

@@ -5,7 +5,7 @@ import { readJobSettings } from '../../../lib/jobs/settings.ts';
 it.each([
   ['stauts region.yaml', 'status'],
   ['wal stauts', 'wal status'],
-  ['global witness stauts', 'global witness status'],
+  ['sites witness stauts', 'sites witness status'],
 ])('cfha %s leads to the help of cfha %s', (typed, meant) =>
   expect(formatUsageError('Did you mean status?', typed.split(' '))).toBe(
     `cfha: there is no command stauts. Did you mean status?\nTry cfha ${meant} --help.\n`,
