@@ -3,7 +3,7 @@ import { describeTooOldBuild, findTooOldBuild, oldHostRemedy } from '../../../me
 import { resolveSshFiles } from '../connections.ts';
 import { isOwnAddress } from '../network/own-addresses.ts';
 import type { Argv, Invocation } from '../processes/exec.ts';
-import { localExec } from '../processes/local.ts';
+import { localExec } from '../processes/spawn.ts';
 import { remoteArgv, sshCommand, stretchSshLimits, type SshSettings } from '../ssh/ssh.ts';
 import { chooseLogin } from '../ssh/login-choice.ts';
 import type { Dialogue } from '../terminal.ts';
