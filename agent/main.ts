@@ -49,7 +49,7 @@ const writeLogLine: WriteLogLine = (severity, text) =>
 async function handleCall([argument, ...more]: readonly string[], started: number): Promise<ActionResult> {
   if (argument === 'rejoin' && more.length === 1) return runBackgroundRejoin(more.join(), started);
   return argument === undefined || more.length > 0
-    ? { exit: 'generic', because: { code: 'USAGE' } }
+    ? { exit: 'generic', because: { code: 'USAGE', problem: 'one action is required' } }
     : handleAction(argument, started);
 }
 
@@ -93,7 +93,7 @@ const maxRejoinMs = 14 * 86_400_000;
  */
 async function runBackgroundRejoin(resource: string, started: number): Promise<ActionResult> {
   const record = readRejoinJobRecord(resource);
-  if (record === undefined) return { exit: 'generic', because: { code: 'USAGE' } };
+  if (record === undefined) return { exit: 'generic', because: { code: 'USAGE', problem: 'no rejoin is recorded' } };
   const environment = { ...process.env, ...record.environment };
   const end = await performAction('start', { environment, started, job: true }).catch(convertErrorToResult);
   if (end.exit === 'success') removeRejoinJobRecord(resource);
@@ -156,7 +156,8 @@ async function performValidatedAction(
   { isStatusAction, nodeInterface }: ValidatedActionOptions,
 ): Promise<ActionResult> {
   if (action === 'validate-all') return { exit: 'success' };
-  if (!isRuleAction(action)) return { exit: 'unimplemented', because: { code: 'UNKNOWN_ACTION', action } };
+  if (!isRuleAction(action))
+    return { exit: 'unimplemented', because: { code: 'USAGE', problem: `unknown action "${action}"` } };
   const context = { ...baseContext, action };
   if (isStatusAction === true) return { exit: isServerAlive(context) ? 'success' : 'notRunning' };
   if (action === 'start') await migrateLegacyRewindRecord(context);

@@ -1,52 +1,54 @@
 // Every message of the agent. Tests and alerts match the message code; the text is for administrators. docs/messages.md
-// lists the messages, and remedies.ts has the remedy for each.
+// lists the messages. remedies.ts has the remedy for each, unless the status declares the code.
 import { quoted } from '../lib/host/processes/shell.ts';
+import { getOwn } from '../lib/own-property.ts';
 import { describeUnknownVersion, supportedVersions, unknownVersionEffect } from '../lib/postgres/versions.ts';
 import { appendValues, type LoggedValues } from '../meta/logged-values.ts';
+import { retiredCodes } from '../meta/retired-codes.ts';
+
+/** What keeps a running standby from its promotion. */
+type Hindrance =
+  | Readonly<{ obstacle: 'REPLAY_PAUSED' }>
+  | Readonly<{ obstacle: 'LIMITS_BELOW' | 'SETTING_OUTRANKS'; settings: string }>;
+
+function describeHindrance(r: Hindrance): string {
+  switch (r.obstacle) {
+    case 'REPLAY_PAUSED':
+      return 'replay is paused on this standby, which falls behind: select pg_wal_replay_resume()';
+    case 'LIMITS_BELOW':
+      return `replay is paused on this standby, since ${r.settings}. Do not resume it: that ends the server. The next start raises them: cfha restart NODE`;
+    case 'SETTING_OUTRANKS':
+      return `remove ${r.settings}. These settings override the agent's settings, so this standby does not stream. A restart with the agent's values repairs that: cfha restart NODE`;
+  }
+}
 
 export const reasons = {
   // Messages about parameters and about this node
   PARAMETERS_WRONG: (r: { problems: string }) => `wrong parameters: ${r.problems}`,
   NO_SUCH_USER: (r: { user: string }) => `pgdba: there is no operating system user "${r.user}"`,
   NOT_ALLOWED: (r: { user: string }) => `the agent must run as root or ${r.user}`,
-  PASSWORD_WITHOUT_USER: () => 'monitor_password is set, but monitor_user is not',
-  PROGRAM_MISSING: (r: { parameter: string; file: string }) => `${r.parameter}: ${r.file} is not an executable file`,
+  SOFTWARE_MISSING: (r: { parameter: string; file: string }) => `${r.parameter}: ${r.file} is not an executable file`,
   CONFIG_MISSING: (r: { file: string }) => `config: ${r.file} does not exist`,
-  SOCKETDIR_REQUIRED: (r: { file: string }) => `socketdir must be set, because ${r.file} sets unix_socket_directories`,
   DATA_NOT_WRITABLE: (r: { directory: string; user: string }) =>
     `pgdata: ${r.directory} is not a directory that ${r.user} can write to`,
   VERSION_UNSUPPORTED: (r: { found: string }) =>
     `PostgreSQL ${r.found} is not supported in replication modes: ${supportedVersions.from} or later is needed`,
   VERSION_UNKNOWN: (r: { major: number }) => `${describeUnknownVersion(r.major)}: ${unknownVersionEffect}`,
-  MASTER_IP_REQUIRED: () => 'master_ip must be set in modes async, sync and slave',
   NOT_PROMOTABLE_CLONE: (r: { mode: string }) => `rep_mode=${r.mode} needs a promotable clone`,
-  PROMOTABLE_SLAVE: () => 'rep_mode=slave cannot be used in a promotable clone',
-  REP_MODE_UNKNOWN: (r: { mode: string }) => `rep_mode="${r.mode}" is not none, async, sync or slave`,
-  EXTERNAL_NEEDS_SYNC: () => 'external_standby_node_list needs rep_mode=sync',
-  EXTERNAL_NO_QUORUM: () =>
-    'external_standby_node_list cannot be combined with synchronous_standbys: a failover would lose the commits that only an external standby has confirmed',
-  NODE_LIST_REQUIRED: () => 'node_list must name all nodes in modes async and sync',
-  NODE_NOT_LISTED: (r: { node: string; list: string }) =>
-    `this node, "${r.node}" in Pacemaker, is missing from node_list="${r.list}"`,
-  NODES_UNKNOWN: (r: { unknown: string; list: string; cluster: string }) =>
-    `node_list names ${r.unknown}, but the nodes of the cluster are: ${r.cluster} (node_list="${r.list}")`,
+  NODE_LIST_WRONG: (r: { problem: string; list: string }) => `${r.problem} (node_list="${r.list}")`,
   PASSFILE_UNUSABLE: (r: { file: string; user: string }) => `passfile ${r.file}: needs owner ${r.user} and mode 0600`,
-  SLOT_NAME_WRONG: (r: { name: string }) =>
-    `replication_slot_name="${r.name}" may contain only lower-case letters, digits and _`,
   TMPDIR_TAKEN: (r: { tmpdir: string; owner: string; file: string }) =>
     `tmpdir=${r.tmpdir} is the directory of resource "${r.owner}": set another tmpdir for this resource. If "${r.owner}" was renamed or removed: rm ${quoted(r.file)}`,
-  SLOT_NAMES_WRONG: (r: { name: string; node: string; why: string }) =>
-    `replication_slot_name gives ${r.node} no valid slot: ${r.why} (replication_slot_name="${r.name}")`,
   DIRECTORY_NOT_MADE: (r: { directory: string; cause: string }) => `${r.directory} cannot be created: ${r.cause}`,
   // Messages about the state of the server
-  UNANSWERED: (r: { state: string; message: string }) => `the server is alive but ${r.state}: ${r.message}`,
-  FULL: (r: { role: string }) =>
+  SERVER_SILENT: (r: { state: string; message: string }) => `the server is alive but ${r.state}: ${r.message}`,
+  CONNECTIONS_FULL: (r: { role: string }) =>
     `all connections are in use (53300): raise max_connections or find the leak. The server is alive (${r.role}), so the agent does not stop it`,
-  LOGIN_REFUSED: (r: { user: string; cause: string; message: string }) =>
+  AGENT_LOCKED_OUT: (r: { user: string; cause: string; message: string }) =>
     `the agent cannot log in (${r.cause}) as ${r.user}: ${r.message}`,
   RUNS_AS_PRIMARY: () =>
     'the server already runs as a primary, so it cannot start as a standby. Stop it, or probe it: cfha cleanup NODE',
-  ROGUE_PRIMARY: (r: { why: string }) =>
+  PROMOTED_BY_HAND: (r: { why: string }) =>
     `a primary that the cluster has not promoted: ${r.why}. Find what started it: cfha verify --static. Pacemaker stops the server, and its next start makes it a standby again`,
   ISOLATED: () =>
     'started as a standby that follows no primary. Next: cfha status. This node may hold rows of a promotion that the cluster did not order or has given up, and there is no primary to compare it with',
@@ -54,32 +56,18 @@ export const reasons = {
     'restarted, to be compared with the new primary. This standby may hold rows of a promotion that the cluster did not order or has given up',
   GIVEN_UP_RUNS: (r: { peer: string }) =>
     `not promoted: stop PostgreSQL with pcs node standby ${r.peer}. That server still runs, and may have a timeline that this promotion gives up`,
-  TIMELINE_UNRECORDED: () =>
-    'the timeline of this primary could not be recorded: until a monitor records it, no standby is marked as up to date, so none can be promoted. If this repeats, look for crm_attribute in pacemaker.log',
-  TAKEOVER_UNRECORDED: () =>
-    'the promotion score and attributes of this primary could not be written: Pacemaker might demote it. If this repeats, look for crm_attribute in pacemaker.log',
-  SYNC_NAMES_SET: (r: { names: string }) =>
-    `remove synchronous_standby_names from the configuration, because the agent manages this setting. The started server has the value "${r.names}"`,
-  SYNC_NAMES_PLACED: (r: { names: string; place: string }) =>
-    `${r.place}: delete that line, then cfha cleanup. The line sets synchronous_standby_names to "${r.names}", which overrides the agent's rep_mode.conf. If the server runs: alter system reset synchronous_standby_names`,
   SETTINGS_UNREADABLE: (r: { message: string }) =>
     `${r.message}. Repair that file, then cfha cleanup. The start is refused, because the file might override the agent's settings`,
   OTHER_DATA_DIRECTORY: (r: { found: string; place: string; pgdata: string }) =>
     `${r.place}: delete that line, then cfha cleanup. The line sets data_directory to "${r.found}", but pgdata is ${r.pgdata}: the server would use data that the agent does not check`,
-  CONNINFO_OUTRANKED: (r: { place: string }) =>
-    `${r.place}: delete primary_conninfo there, or use passfile; then cfha cleanup. The setting overrides recovery.conf, and a password in primary_conninfo_opt must not go on the command line: the start is refused`,
-  SETTINGS_OVERRULED: (r: { settings: string }) =>
-    `remove ${r.settings}. These settings override the agent's settings, so the server is started with the agent's values on its command line`,
+  SETTINGS_OVERRULED: (r: { place: string; settings: string; effect: string }) =>
+    `${r.place}: delete ${r.settings} there, so that the agent's value holds. ${r.effect}`,
   SESSIONS_ENDED: (r: { count: number }) =>
     `${r.count} sessions of this standby were ended, because they blocked WAL replay and so delayed the promotion`,
   SUMMARIZER_PAUSED: (r: { why: string }) =>
     `the WAL summarizer is paused, because ${r.why}. Backups are full ones until it resumes`,
-  REPLAY_PAUSED: () => 'replay is paused on this standby, which falls behind: select pg_wal_replay_resume()',
-  LIMITS_BELOW: (r: { settings: string }) =>
-    `replay is paused on this standby, since ${r.settings}. Do not resume it: that ends the server. The next start raises them: cfha restart NODE`,
-  SETTING_OUTRANKS: (r: { settings: string }) =>
-    `remove ${r.settings}. These settings override the agent's settings, so this standby does not stream. A restart with the agent's values repairs that: cfha restart NODE`,
-  LOCKED: (r: { file: string; because: string }) =>
+  STANDBY_HINDERED: describeHindrance,
+  FORMER_PRIMARY_LOCKED: (r: { file: string; because: string }) =>
     `former primary: ${r.because}. The start is refused: the agent cannot prove that the current primary has all WAL of this node. The lock is ${r.file}`,
   UNLOCKED: (r: { evidence: string }) => `the lock of a former primary is removed, because ${r.evidence}`,
   DIVERGED: (r: { only: string; bytes: string; fork: string; end: string; primary: string }) =>
@@ -91,12 +79,12 @@ export const reasons = {
   REWIND_UNFINISHED: (r: { folder: string }) =>
     `clone this node, or set rejoin=rewind: a rewind (kept/${r.folder}) was started and did not finish`,
   REJOIN_FAILED: (r: { step: string; message: string }) => `${r.step} failed: ${r.message}. The next start tries again`,
-  REJOINING: () => 'this node is being made a standby again in the background. To see its progress: cfha status',
+  NODE_REJOINING: () => 'this node is being made a standby again in the background. To see its progress: cfha status',
   CLONING: (r: { why: string }) => `a new base backup of the primary is taken, because ${r.why}`,
   COPY_FAILS: (r: { primary: string; node: string; count: number; words: string }) =>
     `repair ${r.primary}, then cfha rejoin ${r.node} --clone: ${r.count} base backups failed: ${r.words}. Possible causes: a damaged page or an unreadable file on the primary, or damage during the transfer`,
   REJOIN_NOTE: (r: { what: string }) => `the node becomes a standby, but ${r.what}`,
-  CLONE_REFUSED: (r: { why: string; because: string }) =>
+  CLONE_IMPOSSIBLE: (r: { why: string; because: string }) =>
     `no base backup of the primary: ${r.because}. A base backup was needed, because ${r.why}`,
   DATA_MISSING: (r: { directory: string; what: string }) =>
     `${r.directory} is ${r.what}: cfha rejoin NODE --clone, or set rejoin=rewind,clone, or make a base backup of the primary`,
@@ -106,7 +94,6 @@ export const reasons = {
     `cannot follow the primary any more: ${r.why}. The agent restarts this standby to rejoin it (parameter rejoin)`,
   FOREIGN_DATA: (r: { local: string; primary: string }) =>
     `this node has system identifier ${r.local}, the primary has ${r.primary}: make a base backup`,
-  DEMOTE_TO_UNKNOWN: (r: { value: string }) => `demote_to="${r.value}" is not stopped or standby`,
   NOT_RUNNING: (r: { action: string }) => `cannot ${r.action}: the server does not run`,
   MONITOR_SQL_FAILED: (r: { message: string }) => `monitor_sql failed: ${r.message}`,
   SYNC_NAMES_UNREAD: (r: { file: string; config: string }) =>
@@ -116,15 +103,12 @@ export const reasons = {
   CLUSTER_UNREADABLE: (r: { message: string }) => `the state of the cluster cannot be read: ${r.message}`,
   LOGICAL_SLOTS_DROPPED: (r: { names: string; why: string }) =>
     `a standby drops logical slots that a former primary left: ${r.names} (${r.why}); their subscribers need new slots on the primary`,
-  LOGICAL_SLOTS_UNSUPPORTED: (r: { needs: string }) => `logical_slots=synchronised needs ${r.needs}`,
-  LOGICAL_SLOTS_LOST: (r: { names: string }) =>
+  CHANGES_MISSED: (r: { names: string }) =>
     `this new primary lacks logical slots of the former primary: ${r.names}. The subscribers of these slots have stopped: compare each subscriber's data with this region, then create its slot again`,
   SLOTS_NOT_CARRIED: (r: { node: string; because: string }) =>
     `the replication slots of ${r.node} cannot be copied to this node: ${r.because}`,
   LOGICAL_WAIT: (r: { peer: string; why: string }) =>
     `logical replication waits for the standby on ${r.peer}, which may still be promoted: ${r.why}`,
-  LOGICAL_WAIT_PLACED: (r: { slots: string; place: string }) =>
-    `${r.place}: delete that line. The line sets synchronized_standby_slots to "${r.slots}", which overrides the agent's logical_wait.conf, so subscribers may stop or get ahead of a new primary`,
   NO_LSN: () => 'the server reported no position in the WAL',
   // Messages about elections and promotions
   READER: () => 'not promotable: this node is a reader',
@@ -174,10 +158,10 @@ export const reasons = {
     `this node's data (${r.mine}) are newer than those of ${r.node} (${r.other}), which is being promoted: the resource is banned from this node`,
   // Messages about failed steps
   STEP_FAILED: (r: { step: string; message: string }) => `${r.step} failed: ${r.message}`,
-  SERVER_DIED: (r: { message: string; log: string }) =>
-    `the server did not start: ${r.log === '' ? r.message : `${r.log} (${r.message})`}`,
-  SERVER_ENDED: (r: { cause: string }) =>
-    `the server has ended: ${r.cause === '' ? 'its log has no error, as after SIGKILL or the OOM killer' : r.cause}`,
+  SERVER_FAILED: (r: { at: 'start' | 'run'; cause: string }) =>
+    r.at === 'start'
+      ? `the server did not start: ${r.cause}`
+      : `the server has ended: ${r.cause === '' ? 'its log has no error, as after SIGKILL or the OOM killer' : r.cause}`,
   RECOVERING: (r: { purpose: string }) =>
     `the recovery advances, so the next monitor continues the ${r.purpose}. To see its progress: cfha status`,
   RECOVERY_STALLED: (r: { cause: string; phase: string }) =>
@@ -188,10 +172,10 @@ export const reasons = {
     `recovery keeps crashing: ${r.cause === '' ? 'the log has no error' : r.cause}`,
   TABLESPACE_MISSING: (r: { directory: string; user: string }) =>
     `install -d -o ${r.user} -m 700 ${quoted(r.directory)}; then cfha cleanup. This tablespace is not on this node, so WAL of the primary cannot be replayed, and the server did not start`,
-  FOREIGN_HISTORY: (r: { what: string }) =>
-    `move this file out of the archive, then cfha cleanup: ${r.what}. The server did not start, because restore_command returned the history of a timeline that this node's data do not belong to. Another copy of this database has archived the file. The file in pg_wal is renamed to .history.foreign`,
-  HISTORY_ASIDE: (r: { what: string }) =>
-    `a history file was renamed to .history.foreign, because its timeline does not fit this node's data and would prevent the start: ${r.what}`,
+  FOREIGN_HISTORY: (r: { what: string; hasStarted: boolean }) =>
+    r.hasStarted
+      ? `a history file was renamed to .history.foreign, because its timeline does not fit this node's data and would prevent the start: ${r.what}`
+      : `move this file out of the archive, then cfha cleanup: ${r.what}. The server did not start, because restore_command returned the history of a timeline that this node's data do not belong to. Another copy of this database has archived the file. The file in pg_wal is renamed to .history.foreign`,
   DEADLINE: (r: { step: string; seconds: number }) =>
     `the time limit of ${r.seconds} s expired during this step: ${r.step}`,
   NO_PROGRESS: (r: { steps: string }) => `these steps changed nothing and are not repeated: ${r.steps}`,
@@ -201,8 +185,8 @@ export const reasons = {
     `the fast shutdown waited for processes that no standby of the cluster needs, and continued without them: ${r.who}`,
   ATTRIBUTE_NOT_WRITTEN: (r: { attribute: string; message: string }) =>
     `${r.attribute} could not be written: ${r.message}`,
-  UNKNOWN_ACTION: (r: { action: string }) => `unknown action "${r.action}"`,
-  USAGE: () => 'usage: cfpgsql {start|stop|status|monitor|promote|demote|notify|meta-data|validate-all|methods}',
+  USAGE: (r: { problem: string }) =>
+    `${r.problem}; usage: cfpgsql {start|stop|status|monitor|promote|demote|notify|meta-data|validate-all|methods}`,
   OS_ERROR: (r: { message: string }) => r.message,
   BUG: (r: { message: string }) => `internal error: ${r.message}`,
 };
@@ -213,6 +197,11 @@ type ReasonDetails = { [C in keyof typeof reasons]: Parameters<(typeof reasons)[
 export type Reason = {
   [C in keyof ReasonDetails]: { readonly code: C; readonly values?: LoggedValues } & Readonly<ReasonDetails[C]>;
 }[keyof ReasonDetails];
+
+/** Returns today's code for one that the agent of any release has written into a log or an exit reason. */
+export function translateCode(written: string): string {
+  return getOwn<string>(retiredCodes.agent, written) ?? written;
+}
 
 /** Returns the message code in brackets and the complete text, for the log. */
 export function formatReason(reason: Reason): string {

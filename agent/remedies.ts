@@ -2,62 +2,37 @@
 // Links are relative to docs/.
 import { supportedVersions } from '../lib/postgres/versions.ts';
 import { defectReportAdvice } from '../meta/defect-report.ts';
+import type { ProblemCode } from '../meta/status/problems.ts';
+import type { WarningCode } from '../meta/status/warnings.ts';
 import type { reasons } from './reasons.ts';
 
-const wrongParameterRemedy =
-  'Correct the parameter in the message (`pcs resource update`, [parameters.md](reference/parameters.md)).';
-const usageRemedy = 'Call the agent with one action. `cfpgsql methods` lists the actions.';
-const nodeListRemedy = 'Set node_list to the names that `crm_node -l` prints.';
 const missingFileRemedy =
   'On that node, provide the user, file or directory in the message (install, mount or `chown`), then `cfha cleanup`.';
 const missingPrimaryRemedy = 'See [No primary](troubleshoot/operations.md#no-primary-and-each-node-is-out).';
 const formerPrimaryRemedy =
   'See [A former primary does not start](troubleshoot/operations.md#a-former-primary-does-not-start).';
-const foreignHistoryRemedy =
-  'Move the named `.history` file and the WAL of its timeline out of the archive, then `cfha cleanup`. The cause: another copy of this database (a trial restore, a server promoted by hand) was promoted and writes to the same archive. Give each copy its own archive. `cfha wal restore` withholds such files from standbys ([WAL archive](operate/wal.md#timelines-that-are-not-the-primarys)).';
-const serverFailureRemedy =
-  "Read the server's own log (`PGDATA/log`). The usual causes are a full disk and a wrong setting.";
-const pacemakerFailureRemedy =
-  'Run `crm_mon -1` and read the log of pacemaker-based: Pacemaker did not answer the agent.';
 const runningElectionRemedy = 'Nothing: the election ends by itself, within three monitor operations on the standby.';
-const runningRejoinRemedy =
-  'Nothing: `cfha status` shows the progress, and `journalctl -u cfpgsql-rejoin-postgresql` shows the log.';
 const failedStepRemedy = 'Run the step in the message by hand, to see why it fails.';
 
-/** The remedy for each message code, in Markdown. */
-export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
-  PARAMETERS_WRONG: wrongParameterRemedy,
-  USAGE: usageRemedy,
-  UNKNOWN_ACTION: usageRemedy,
-  REP_MODE_UNKNOWN: wrongParameterRemedy,
-  DEMOTE_TO_UNKNOWN: wrongParameterRemedy,
-  PASSWORD_WITHOUT_USER: wrongParameterRemedy,
-  MASTER_IP_REQUIRED: wrongParameterRemedy,
-  SLOT_NAME_WRONG: wrongParameterRemedy,
-  EXTERNAL_NEEDS_SYNC: wrongParameterRemedy,
-  EXTERNAL_NO_QUORUM: wrongParameterRemedy,
-  PROMOTABLE_SLAVE: wrongParameterRemedy,
-  NOT_PROMOTABLE_CLONE: wrongParameterRemedy,
-  SOCKETDIR_REQUIRED: wrongParameterRemedy,
-  SLOT_NAMES_WRONG:
-    'Shorten `replication_slot_name` or the node names. A slot name consists of both, must be unique, and is limited to 63 bytes.',
+/** The agent also reports faults that the status declares and explains. */
+type OwnCode = Exclude<keyof typeof reasons, ProblemCode | WarningCode>;
+
+/** The remedy for each code, in Markdown. */
+export const remedies: Readonly<Record<OwnCode, string>> = {
+  PARAMETERS_WRONG:
+    'Correct the parameter in the message (`pcs resource update`, [parameters.md](reference/parameters.md)).',
+  USAGE: 'Call the agent with one action. `cfpgsql methods` lists the actions.',
+  NOT_PROMOTABLE_CLONE: 'Make the resource a promotable clone (`pcs resource promotable`), or set `rep_mode=none`.',
   TMPDIR_TAKEN:
     'Give the resource its own `tmpdir`. If the other resource was renamed or removed: run the `rm` command from the message on each node, then `pcs resource cleanup`.',
-  NODE_LIST_REQUIRED: nodeListRemedy,
-  NODE_NOT_LISTED: nodeListRemedy,
-  NODES_UNKNOWN: nodeListRemedy,
+  NODE_LIST_WRONG: 'Set node_list to the names that `crm_node -l` prints.',
   PASSFILE_UNUSABLE: '`chown postgres: FILE; chmod 600 FILE`.',
   NO_SUCH_USER: missingFileRemedy,
-  PROGRAM_MISSING: missingFileRemedy,
   CONFIG_MISSING: missingFileRemedy,
   DATA_NOT_WRITABLE: missingFileRemedy,
   DIRECTORY_NOT_MADE: missingFileRemedy,
   NOT_ALLOWED: 'Call the agent as root, as Pacemaker does, or as the user `pgdba`.',
-  VERSION_UNKNOWN:
-    'Install a release of cfha that supports this version. Until then [the server keeps running](start/support.md#a-later-postgresql).',
   VERSION_UNSUPPORTED: `Upgrade with \`pg_upgrade\`: replication needs PostgreSQL ${supportedVersions.from} or later. \`rep_mode=none\` accepts any version.`,
-  ROGUE_PRIMARY:
-    'Find what started or promoted PostgreSQL there: a unit enabled at boot (`cfha verify --static`: `OTHER_STARTERS`), an administrator, a `recovery_target_action`. Pacemaker stops the server, and starts it as a standby within about a minute (failure-timeout 60 s), if the parameter `rejoin` allows that. If the attribute `RESOURCE-timeline` is wrong (restored backup, renamed node), `cfha verify` reports `TIMELINE_RECORDS` with the command that corrects the attribute.',
   ROGUE_TIMELINE: missingPrimaryRemedy,
   INCOMPLETE: missingPrimaryRemedy,
   COMPLETE: missingPrimaryRemedy,
@@ -67,11 +42,6 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
     'The monitor of the named node has not stopped its server. Run `pcs node standby NODE` and `cfha cleanup`, repeat `cfha failover`, and then run `pcs node unstandby NODE`.',
   TAKEN_BACK:
     'Nothing: the promotion failed before the server became a primary, and the other nodes have their former data status again. The exit reason of `promote` has the cause.',
-  TIMELINE_UNRECORDED:
-    'Nothing, unless the next monitor repeats the message. A repeated message means that Pacemaker accepts no attributes: read the lines of pacemaker-attrd and the CIB manager in its log.',
-  TAKEOVER_UNRECORDED:
-    'Nothing, unless the next probe repeats the message. Treat a repeated message as `TIMELINE_UNRECORDED`, then run `cfha cleanup NODE` for a new probe.',
-  LOCKED: formerPrimaryRemedy,
   DIVERGED: formerPrimaryRemedy,
   FOREIGN_DATA: formerPrimaryRemedy,
   REWINDING:
@@ -83,16 +53,12 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
   UNLOCKED: 'Nothing: a former primary starts again. The message states why that start is safe.',
   ARCHIVE_SILENT:
     'Repair the archive: the server continues without it ([why](decisions/0015-recovery-without-its-archive.md)). A standby uses the archive again after `cfha restart NODE`.',
-  FOREIGN_HISTORY: foreignHistoryRemedy,
-  HISTORY_ASIDE: foreignHistoryRemedy,
+  FOREIGN_HISTORY:
+    'Move the named `.history` file and the WAL of its timeline out of the archive, then `cfha cleanup`. The cause: another copy of this database (a trial restore, a server promoted by hand) was promoted and writes to the same archive. Give each copy its own archive. `cfha wal restore` withholds such files from standbys ([WAL archive](operate/wal.md#timelines-that-are-not-the-primarys)).',
   COPY_FAILS:
     'Repair the named page or file on the primary (`pg_amcheck`, a restore of the table, `chown postgres:`), then `cfha rejoin NODE --clone`. The agent stopped trying after two base backups failed with the same error. If another node becomes the primary, the agent tries again automatically.',
   STOP_RELEASED:
     'Run `cfha wal status`: the archive might have a gap, at which recovery from an earlier base backup would stop. To close the gap, switch back to this node (`cfha switchover --to NODE`) before a rewind or clone removes its `pg_wal`; or take a new base backup. The shutdown was clean, but the agent ended a WAL receiver outside the cluster after 5 s, or the archiver after 10 s. This node archives its remaining WAL only as the primary, and the new primary archives from its promotion on.',
-  UNANSWERED: serverFailureRemedy,
-  SERVER_DIED: serverFailureRemedy,
-  SERVER_ENDED:
-    'Repair the cause in the message, then `cfha cleanup NODE`. If the log has no error, look for the OOM killer: `journalctl -k`.',
   RECOVERING:
     'Nothing: the server is not stopped while its recovery advances. `cfha status` shows the WAL that is left.',
   RECOVERY_STALLED:
@@ -101,40 +67,28 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
   RECOVERY_REPEATS: 'Repair the cause in the message, then `cfha cleanup NODE`.',
   PEER_RECOVERING:
     'Nothing: `cfha status` shows the progress. To give up the commits that only that node has: `cfha standby NODE`.',
-  NOT_RUNNING: serverFailureRemedy,
+  NOT_RUNNING:
+    "Run `cfha status`, and read the server's own log (`PGDATA/log`). The usual causes are a full disk and a wrong setting.",
   TABLESPACE_MISSING:
     '`install -d -o postgres -m 700 DIRECTORY` on that node (on the intended volume), then `cfha cleanup`. Create the directory on every node before `CREATE TABLESPACE`: a standby without the directory stops (`cfha verify`: `TABLESPACES`).',
   SYNC_NAMES_UNREAD:
     'Restore the include line of `rep_mode.conf` at the end of `postgresql.conf`, and remove `ALTER SYSTEM` settings of `synchronous_standby_names`. Until then, commits do not wait for the standby.',
-  FULL: 'Find the client that leaks connections, or raise max_connections. The agent ends sessions only on a standby, for an election or a promotion.',
-  LOGIN_REFUSED:
-    'Repair the cause in the parentheses; `cfha status` prints the command. A running server is not stopped, but no server starts or is promoted on this node. See [The agent cannot log in](troubleshoot/operations.md#the-agent-cannot-log-in).',
   RUNS_AS_PRIMARY:
-    "Stop the server (`pg_ctl stop -D PGDATA`), or run `cfha cleanup NODE` for a new probe. The probe accepts the server as the region's primary or reports `ROGUE_PRIMARY`. The cause: Pacemaker considers the resource stopped, but `start` has found a running primary, and does not change it.",
-  SYNC_NAMES_SET: 'Remove synchronous_standby_names from the configuration: the agent sets it.',
-  SYNC_NAMES_PLACED:
-    'Delete synchronous_standby_names at the file and line in the message, then `cfha cleanup`. If the server runs: `alter system reset synchronous_standby_names`.',
+    "Stop the server (`pg_ctl stop -D PGDATA`), or run `cfha cleanup NODE` for a new probe. The probe accepts the server as the region's primary or reports `PROMOTED_BY_HAND`. The cause: Pacemaker considers the resource stopped, but `start` has found a running primary, and does not change it.",
   SETTINGS_OVERRULED:
-    "Remove the settings at the files and lines in the message. This is not urgent: the agent's values are on the server's command line, which a reload cannot change ([why](decisions/0016-what-outranks-the-settings.md)).",
-  CONNINFO_OUTRANKED:
-    'Remove primary_conninfo at the file and line in the message (`alter system reset primary_conninfo` for postgresql.auto.conf), or move the password to `passfile`; then `cfha cleanup`.',
+    'Delete the setting at the file and line in the message, or run `alter system reset NAME` for postgresql.auto.conf. Then reload the server, or run `cfha cleanup` if its start was refused. The agent manages these settings ([why](decisions/0016-what-outranks-the-settings.md)).',
   OTHER_DATA_DIRECTORY: 'Set `pgdata` and data_directory in the configuration file to the same directory.',
   SETTINGS_UNREADABLE:
     'Repair the file in the message: an included file is not a regular file, is larger than 1 MB, or includes itself.',
-  REPLAY_PAUSED:
-    '`select pg_wal_replay_resume()` on that standby. Until then the standby falls behind, and `cfha switchover` refuses it; a failover resumes replay first.',
-  LIMITS_BELOW:
-    "`cfha restart NODE`: the standby then starts with the primary's values. Afterwards set the same values in the node's own files. Do not resume replay: the server would shut down. With `rejoin=rewind` or `clone` the monitor restarts the standby. A failover always restarts the standby before its promotion.",
-  SETTING_OUTRANKS:
-    'Remove the setting at the file and line in the message, then `select pg_reload_conf()`; or `cfha restart NODE`, which starts the server with the values of the agent.',
   SESSIONS_ENDED:
     'Nothing: these sessions ran queries on a standby during its promotion, and blocked WAL replay (`max_standby_streaming_delay`).',
   SUMMARIZER_PAUSED:
     'Nothing: a monitor resumes the summarizer when that is safe. With PostgreSQL 17.11, 18.6 or later, a pause for a role change lasts only seconds.',
   MONITOR_SQL_FAILED: 'Run the query of monitor_sql by hand: the server accepts connections, but the query fails.',
   MONITOR_BLIND: '`grant pg_monitor to USER`, on the primary.',
-  CLUSTER_UNREADABLE: pacemakerFailureRemedy,
-  ATTRIBUTE_NOT_WRITTEN: pacemakerFailureRemedy,
+  CLUSTER_UNREADABLE: 'Run `crm_mon -1` and read the log of pacemaker-based: Pacemaker did not answer the agent.',
+  ATTRIBUTE_NOT_WRITTEN:
+    'Nothing, unless the next monitor repeats the message. Pacemaker then accepts no attributes: run `crm_mon -1`, and read the lines of pacemaker-attrd and pacemaker-based in its log. After the repair, `cfha cleanup NODE` starts a new probe.',
   COUNTING: runningElectionRemedy,
   PRIMARY_STARTING:
     'Wait: the node in the message has every commit. If the message stays, read the log of its server. The start fails if its recovery does not advance.',
@@ -155,14 +109,11 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
     'Nothing: the message states the possible loss. In asynchronous mode the loss in bytes is known only with `maximum_lag_on_failover`, because only then does the primary record its position.',
   SETTLING:
     'Nothing: new commits already wait for the standby. The standby becomes promotable when it also has all earlier commits.',
-  REJOINING: runningRejoinRemedy,
-  CLONING: runningRejoinRemedy,
+  CLONING: 'Nothing: `cfha status` shows the progress, and `journalctl -u cfpgsql-rejoin-postgresql` shows the log.',
   WAL_PRESERVED:
     'The primary lacks these commits. In mode sync their clients got no acknowledgement, unless they cancelled their wait, or synchronous_commit was off or local.',
   REJOIN_NOTE:
     'Look at the files that the message names. [Rewind and clone](concepts/rejoin.md) explains each of them.',
-  CLONE_REFUSED:
-    'Remove the obstacle in the message (make room on the file system, create the directory of the tablespace, or clone the node by hand as for `DIVERGED`), then `cfha cleanup`.',
   DATA_MISSING:
     'Check that the volume with the data directory is mounted. To clone the node from the primary, set `rejoin=rewind,clone`, or clone it by hand as for `DIVERGED`.',
   CANNOT_FOLLOW: 'Nothing: the node restarts, and is rewound or cloned. `cfha status` shows the progress.',
@@ -183,16 +134,10 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
     'Nothing: the old primary is promoted again. If a constraint prevents that: `pcs resource clear RESOURCE-clone`.',
   NEWER_THAN_PROMOTED:
     'Compare the positions in the message before you remove the location constraint that bans this node: it has WAL that the promoted node may lack.',
-  LOGICAL_SLOTS_UNSUPPORTED:
-    'Upgrade PostgreSQL to 17, or set `logical_slots=keep`. Before 17 a subscriber stops after a failover ([why](decisions/0024-logical-replication-waits-for-standbys.md)).',
-  LOGICAL_SLOTS_LOST:
-    'Compare each subscriber with the region, repair the differences, and create its slot again. Then run `cfha confirm-loss`.',
   SLOTS_NOT_CARRIED:
     'Repair the cause in the message, run `cfha cleanup`, and switch over again; or drop a slot that has no consumer. `cfha switchover` was cancelled. Any other promotion continues, and `cfha status` names the lost slots.',
   LOGICAL_WAIT:
     'Fence or start the node in the message: subscribers outside the region receive no changes until then. Commits in the region do not wait for that node.',
-  LOGICAL_WAIT_PLACED:
-    "Delete the line that the message names, then `select pg_reload_conf()`. The next monitor sets the agent's value.",
   NO_LSN: 'Run `cfha rejoin NODE --clone`: the standby has no WAL at all.',
   STOP_ESCALATED:
     'Look for clients or a checkpoint that delayed the stop. stop_escalate_in_slave and the timeout of stop set the limit.',

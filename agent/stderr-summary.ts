@@ -20,7 +20,7 @@ export function convertErrorToResult(error: unknown): ActionResult {
  */
 export function formatActionResult({ exit, because }: Required<ActionResult>): string {
   const isHealthy = exit === 'success' || exit === 'promoted' || exit === 'notRunning';
-  if (isHealthy && !['MONITOR_BLIND', 'SERVER_ENDED'].includes(because.code))
+  if (isHealthy && !['MONITOR_BLIND', 'SERVER_FAILED'].includes(because.code))
     return formatStderrLine('INFO: ', formatLoggedReason(because));
   const whole = formatLoggedReason(because);
   const short = formatExitReason(because);

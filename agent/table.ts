@@ -18,17 +18,17 @@ export type TableAction = 'monitor' | 'start' | 'stop' | 'promote' | 'demote';
 type RuleTable = Record<ServerState, Record<TableAction, Decision | Rule>>;
 
 const awaitServer = waitOrFail((s) => ({
-  code: 'UNANSWERED',
+  code: 'SERVER_SILENT',
   state: s.postmaster?.status ?? 'not ready',
   message: describeServerFailure(s),
 }));
 const awaitHungServer: Rule = waitOrFail((s) => ({
-  code: 'UNANSWERED',
+  code: 'SERVER_SILENT',
   state: 'hung',
   message: describeServerFailure(s),
 }));
 const failUnreadableServer: Rule = (s) =>
-  exit('generic', { code: 'UNANSWERED', state: 'refuses the query', message: describeServerFailure(s) });
+  exit('generic', { code: 'SERVER_SILENT', state: 'refuses the query', message: describeServerFailure(s) });
 const refuseStartOfPrimary = exit('generic', { code: 'RUNS_AS_PRIMARY' });
 const succeed = exit('success');
 const rejectAction = exit('unimplemented');

@@ -7,16 +7,16 @@ import { repetitionWindowMs, type HistoryEntry } from './entry.ts';
 const rejoinCodes = ['REWINDING', 'CLONING', 'UNLOCKED', 'CANNOT_FOLLOW'];
 /** The codes of the agent's messages that become history entries of the kind `refusal`. */
 const refusalCodes = [
-  'LOCKED',
+  'FORMER_PRIMARY_LOCKED',
   'DIVERGED',
   'HANDOVER_INCOMPLETE',
   'TOO_FAR_BEHIND',
   'INCOMPLETE',
-  'ROGUE_PRIMARY',
+  'PROMOTED_BY_HAND',
   'NEWER_THAN_PROMOTED',
   'UNPROVEN',
   'VOTERS_MISSING',
-  'CLONE_REFUSED',
+  'CLONE_IMPOSSIBLE',
   'COPY_FAILS',
   'FOREIGN_DATA',
 ];

@@ -1,4 +1,5 @@
 // Parses the log lines from which the history of a region is built. Each known line becomes one logged event.
+import { translateCode } from '../agent/reasons.ts';
 import { getOwn } from '../lib/own-property.ts';
 import type { ClusterLogLine } from '../lib/pacemaker/cluster-log.ts';
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
@@ -127,7 +128,9 @@ const eventParsers: readonly (readonly [RegExp, EventParser])[] = [
   [
     /(\S+)_[a-z]+_\d+\[\d+\] error output \[ (?:\w+: |ocf-exit-reason:)\[([A-Z_]+)\] (.*) \]$/,
     ([name, code = '', text = ''], { atMs, node }, { resource }) =>
-      name === resource ? { kind: 'message', node, code, ...readLineValues(text, code), atMs } : undefined,
+      name === resource
+        ? { kind: 'message', node, code: translateCode(code), ...readLineValues(text, code), atMs }
+        : undefined,
   ],
   [
     /^(?:\[KNET *\] link: host: \d+ link: \d+ is down|\[TOTEM *\] (?:Token has not been received|A processor failed))/,

@@ -150,7 +150,7 @@ export const attributes = {
     name: (r) => `${r}-obstacle`,
     lifetime: 'reboot',
     means:
-      'why this standby cannot be promoted, as CODE: cause. CODE is REPLAY_PAUSED, LIMITS_BELOW or SETTING_OUTRANKS; or, also on a primary, LOGIN_REFUSED or FULL',
+      'why this standby cannot be promoted, as KIND: cause. KIND is REPLAY_PAUSED, LIMITS_BELOW or SETTING_OUTRANKS; or, also on a primary, LOGIN_REFUSED or FULL',
   },
   unfit: {
     name: (r) => `${r}-unfit`,

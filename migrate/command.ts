@@ -122,7 +122,7 @@ async function describeContradictingPromotions(resource: string, exec: Exec): Pr
     const view = parseRegionView(await exec({ argv: queryCibArgv, timeoutMs: 10_000 }), resource, timeOfDayMs());
     return findStalePromotions(view, parsePrimaryTimeline(await queryLocalServer(primaryTimelineSql, view, exec))).map(
       ({ says, todo }) =>
-        `note: ${says}: the agent would stop the primary (ROGUE_PRIMARY). If that record is obsolete, first run: ${todo}\n`,
+        `note: ${says}: the agent would stop the primary (PROMOTED_BY_HAND). If that record is obsolete, first run: ${todo}\n`,
     );
   } catch (error) {
     return [`note: the promotion records could not be read: ${keepOperationalError(error).message}\n`];

@@ -19,7 +19,9 @@
 // bootstrap/preflight/findings/ compares the facts with the region file and returns the messages.
 import { describeTooOldBuild, oldHostRemedy } from '../meta/program-version.ts';
 import { quoted } from '../lib/host/processes/shell.ts';
+import { getOwn } from '../lib/own-property.ts';
 import { supportedVersionsText } from '../lib/postgres/versions.ts';
+import { retiredCodes, type Successors } from '../meta/retired-codes.ts';
 
 /** `text`: the problem, without a full stop. `remedy`: whole sentences, with the command to run. */
 export type MessageText = readonly [text: string, remedy: string];
@@ -897,6 +899,9 @@ export const messageTexts = {
   ...pairErrors,
 };
 
+/** The codes that the status or the agent declares and explains. Bootstrap has only its own sentences for them. */
+export const sharedMessages: readonly (keyof typeof messageTexts)[] = [];
+
 type MessageDetails = { [C in keyof typeof messageTexts]: Parameters<(typeof messageTexts)[C]>[0] };
 export type Message = {
   [C in keyof MessageDetails]: { readonly code: C } & Readonly<MessageDetails[C]>;
@@ -917,8 +922,15 @@ export function formatMessage(message: Message): { says: string; todo: string } 
  */
 export const acceptableCodes = Object.keys({ ...preflightWarnings, ...preflightNotes });
 
-/** Region files may accept these, although nothing prints them. */
-export const retiredCodes = ['SOURCE_SETTINGS', 'SOURCE_SETTINGS_REFUSED', 'SOURCE_SETTINGS_OWNED'];
+/** Returns today's codes for one that the key `accept` of a region or sites file has. */
+export function translateAcceptedCode(written: string): readonly string[] {
+  return [getOwn<Successors[string]>(retiredCodes.bootstrap, written) ?? written].flat();
+}
+
+/** The retired codes that a file may still accept. */
+export const retiredAcceptableCodes = Object.keys(retiredCodes.bootstrap).filter((code) =>
+  translateAcceptedCode(code).every((successor) => acceptableCodes.includes(successor)),
+);
 
 /** `--accept` also takes one difference between an old server and the region. */
 export const differenceIdPattern = /^SOURCE_DIFFERS-[0-9a-f]{8}$/;

@@ -31,7 +31,7 @@ export type HealthCheckResult = {
 };
 
 export type HealthFailure = {
-  readonly code: 'ABSENT' | 'STARTING' | 'FULL' | 'HUNG' | 'REFUSED' | 'FAILED';
+  readonly code: HealthReason;
   readonly says: string;
 };
 
@@ -100,7 +100,7 @@ function findRejection(healthRequest: HealthRequest, checkResult: HealthCheckRes
 }
 
 function findClusterRejection({ record }: HealthCheckResult): Rejection | undefined {
-  return record !== undefined && 'problem' in record ? buildRejection('NO_CLUSTER', record.problem) : undefined;
+  return record !== undefined && 'problem' in record ? buildRejection('CLUSTER_SILENT', record.problem) : undefined;
 }
 
 function findServerRejection({ state, failure }: HealthCheckResult): Rejection | undefined {
@@ -114,9 +114,9 @@ function findRoleRejection(
   checkResult: HealthCheckResult,
 ): Rejection | undefined {
   if (!state.inRecovery)
-    return primary ? findPrimaryRejection(state, checkResult) : buildRejection('PRIMARY', 'the server is a primary');
+    return primary ? findPrimaryRejection(state, checkResult) : buildRejection('OTHER_ROLE', 'the server is a primary');
   return standby === undefined
-    ? buildRejection('STANDBY', 'the server is a standby')
+    ? buildRejection('OTHER_ROLE', 'the server is a standby')
     : (findDelayRejection(state) ?? findStandbyRejection(state, standby) ?? findSyncRejection(standby, checkResult));
 }
 
@@ -124,8 +124,9 @@ function findPrimaryRejection(
   { mayWrite }: HealthState,
   { written, gateOpen, record }: HealthCheckResult,
 ): Rejection | undefined {
-  if (!mayWrite) return buildRejection('READ_ONLY', 'transactions are read-only (default_transaction_read_only)');
-  if (!written) return buildRejection('NOT_WRITTEN', 'the test write has not succeeded');
+  if (!mayWrite)
+    return buildRejection('PRIMARY_READ_ONLY', 'transactions are read-only (default_transaction_read_only)');
+  if (!written) return buildRejection('COMMIT_FAILS', 'the test write has not succeeded');
   return gateOpen
     ? findManualPromotionRejection(record)
     : buildRejection('GATE_CLOSED', 'the gate of this site is closed: its packet filter blocks clients');
@@ -151,16 +152,17 @@ function findManualPromotionRejection(record: StatusRecord | undefined): Rejecti
 /** A lag limit in bytes would admit the old data of a delayed reader while little is written. */
 function findDelayRejection({ replayDelay }: HealthState): Rejection | undefined {
   return (
-    replayDelay && buildRejection('DELAYED', `the server is a reader with a replay delay of ${replayDelay.seconds} s`)
+    replayDelay &&
+    buildRejection('OTHER_ROLE', `the server is a reader with a replay delay of ${replayDelay.seconds} s`)
   );
 }
 
 function findStandbyRejection(state: HealthState, condition: StandbyCondition): Rejection | undefined {
   const { lag, streams, tag, ignoresReplay } = condition;
   if (tag !== undefined)
-    return buildRejection('NO_TAGS', 'cfha does not support Patroni’s tags: remove tag_… from the request');
+    return buildRejection('BAD_REQUEST', 'cfha does not support Patroni’s tags: remove tag_… from the request');
   if (streams === true && state.lagBytes === undefined)
-    return buildRejection('NOT_STREAMING', 'the standby does not stream from a primary');
+    return buildRejection('STANDBY_DISCONNECTED', 'the standby does not stream from a primary');
   if (lag === undefined) return undefined;
   const bytes = ignoresReplay === true ? findCurrentMissingBytes(state) : state.lagBytes;
   return findLagRejection(lag, lag.unit === 'bytes' ? bytes : state.lagSeconds);
@@ -175,15 +177,19 @@ function findSyncRejection({ sync }: StandbyCondition, { record }: HealthCheckRe
   const own = findOwnNode(selectRegion(record));
   if (own === undefined)
     return buildRejection(
-      'SYNC_UNKNOWN',
+      'CLUSTER_SILENT',
       'cfha-status.service has saved no current status of the cluster: run cfha serve --install',
     );
   if (own.sync === sync) return undefined;
-  return buildRejection('OTHER_SYNC', own.sync === null ? 'the standby does not stream' : `the standby is ${own.sync}`);
+  return buildRejection('OTHER_ROLE', own.sync === null ? 'the standby does not stream' : `the standby is ${own.sync}`);
 }
 
 function findLagRejection({ unit, atMost }: MaximumLag, found: number | undefined): Rejection | undefined {
-  if (found === undefined) return buildRejection('LAG_UNKNOWN', 'the standby does not stream, and its lag is unknown');
+  if (found === undefined)
+    return buildRejection('STANDBY_DISCONNECTED', 'the standby does not stream, and its lag is unknown');
   if (found <= atMost) return undefined;
-  return buildRejection('LAGGING', `the standby is ${Number(found.toFixed(1))} ${unit} behind, more than ${atMost}`);
+  return buildRejection(
+    'STANDBY_LAGGING',
+    `the standby is ${Number(found.toFixed(1))} ${unit} behind, more than ${atMost}`,
+  );
 }

@@ -14,7 +14,7 @@ import type { ConnectedStandby, HealthState, WalPositions } from '../lib/postgre
 const reportedPatroniVersion = '4.0.0';
 
 /** Patroni's names for the states of a server that does not answer. */
-const failureStates: Readonly<Record<string, string>> = { ABSENT: 'stopped', STARTING: 'starting' };
+const failureStates: Readonly<Record<string, string>> = { NOT_RUNNING: 'stopped', STARTING: 'starting' };
 
 /**
  * Returns the fields that Patroni includes in every health check response. `failure` is the failure code if PostgreSQL

@@ -110,13 +110,13 @@ async function valueOrUndefined<T>(promise: Promise<T>): Promise<T | undefined> 
 
 function findHang(who: string, timed: TimedResult<unknown>): HealthFailure | undefined {
   if ('value' in timed) return undefined;
-  return { code: 'HUNG', says: `${who} has not answered for ${(timed.sinceMs / 1000).toFixed(1)} s` };
+  return { code: 'SERVER_SILENT', says: `${who} has not answered for ${(timed.sinceMs / 1000).toFixed(1)} s` };
 }
 
 function findPostmasterFailure(postmaster: TimedResult<string>): HealthFailure | undefined {
   if (!('value' in postmaster) || postmaster.value === 'answers') return undefined;
-  if (postmaster.value === 'ETIMEDOUT') return { code: 'HUNG', says: 'the postmaster does not answer' };
-  return { code: 'ABSENT', says: `no server answers (${postmaster.value})` };
+  if (postmaster.value === 'ETIMEDOUT') return { code: 'SERVER_SILENT', says: 'the postmaster does not answer' };
+  return { code: 'NOT_RUNNING', says: `no server answers (${postmaster.value})` };
 }
 
 type ServerCheckResult = Omit<HealthCheckResult, 'gateOpen' | 'record' | 'siteRecord'>;
@@ -140,7 +140,7 @@ function createStateAndWriteCheck(
   };
   const makeTestWrite = async (state: HealthState): Promise<ServerCheckResult> => {
     if (hasHung && (await isStillRunning(session, testWriteSql)))
-      return { ...failed({ code: 'HUNG', says: 'an earlier test write has not completed' }), state };
+      return { ...failed({ code: 'COMMIT_FAILS', says: 'an earlier test write has not completed' }), state };
     const answer = await session.ask(testWriteSql);
     hasHung = 'failure' in answer && answer.failure.kind === 'hung';
     if ('failure' in answer) return { ...failed(toHealthFailure(answer.failure)), state };
@@ -190,10 +190,10 @@ function createStallCheck(session: PersistentSession): (state: HealthState) => P
 }
 
 const failureCodes: Readonly<Record<SessionFailure['kind'], HealthFailure['code']>> = {
-  absent: 'ABSENT',
+  absent: 'NOT_RUNNING',
   starting: 'STARTING',
-  full: 'FULL',
-  hung: 'HUNG',
+  full: 'CONNECTIONS_FULL',
+  hung: 'SERVER_SILENT',
   refused: 'REFUSED',
   insecure: 'REFUSED',
   failed: 'FAILED',

@@ -80,7 +80,7 @@ export async function startServer(
   memory.order = { to: 'start', isDone: result.code === 0 };
   if (result.code !== 0 && !hasWaitedInVain(result, startedMs, options.seconds))
     return { failed: await findStartFailure(context, memory, { message: describeProgramExit(result), options }) };
-  if (renamed !== undefined) return { remark: { code: 'HISTORY_ASIDE', what: renamed } };
+  if (renamed !== undefined) return { remark: { code: 'FOREIGN_HISTORY', what: renamed, hasStarted: true } };
   return step.overrides === undefined ? {} : { remark: buildOverrideWarning(step.overrides) };
 }
 
@@ -121,14 +121,14 @@ export async function findStartFailure(
 ): Promise<Reason> {
   const hasEnded = await waitForServerEnd(context);
   const what = hasEnded ? await renameForeignHistoryFiles(context) : undefined;
-  if (what !== undefined) return { code: 'FOREIGN_HISTORY', what };
+  if (what !== undefined) return { code: 'FOREIGN_HISTORY', what, hasStarted: false };
   const logged = readServerLog(context, logMark);
   const lines =
     logged.length === 0 && hasEnded && options !== undefined ? await repeatStartForOutput(options, context) : logged;
   const directory = asServiceUser(context.user, () => listTablespaceDirectories(lines).find((one) => !exists(one)));
-  return directory === undefined
-    ? { code: 'SERVER_DIED', message, log: addDiskCause(describeFailedStartInLog(lines), context) }
-    : { code: 'TABLESPACE_MISSING', directory, user: context.call.parameters.pgdba };
+  if (directory !== undefined) return { code: 'TABLESPACE_MISSING', directory, user: context.call.parameters.pgdba };
+  const log = addDiskCause(describeFailedStartInLog(lines), context);
+  return { code: 'SERVER_FAILED', at: 'start', cause: log === '' ? message : `${log} (${message})` };
 }
 
 /**
@@ -161,7 +161,9 @@ async function waitForServerEnd(context: ActionContext): Promise<boolean> {
 function buildOverrideWarning(overrides: readonly SettingOverride[]): Reason {
   return {
     code: 'SETTINGS_OVERRULED',
-    settings: overrides.map(({ name, instead }) => `${name}: ${instead}`).join(', '),
+    place: overrides.map(({ name, instead }) => `${name}: ${instead}`).join(', '),
+    settings: 'each of these',
+    effect: "That is not urgent: the server is started with the agent's values on its command line",
   };
 }
 

@@ -6,7 +6,7 @@ import { exists, makeDirectory, readText, deleteFile, replaceFile } from '../../
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { isUnitActive, isUnitActiveArgv } from '../../lib/host/processes/systemd.ts';
 import type { Environment } from '../invocation.ts';
-import type { Reason } from '../reasons.ts';
+import { translateCode, type Reason } from '../reasons.ts';
 import type { RejoinJob } from '../snapshot.ts';
 
 export const jobRecordFolder = '/run/cfpgsql';
@@ -47,14 +47,18 @@ export async function readRejoinJobState(resource: string, exec: Exec): Promise<
   // A job that has succeeded has removed its record.
   const record = readRejoinJobRecord(resource);
   if (record === undefined) return undefined;
-  const killedReason: Reason = {
-    code: 'REJOIN_FAILED',
-    step: 'the background job',
-    message: `another process ended the job (journalctl -u ${buildRejoinUnitName(resource)})`,
-  };
-  return {
-    state: 'failed',
-    because: record.failed ?? killedReason,
-    atMs: statSync(buildJobRecordPath(resource)).mtimeMs,
-  };
+  const because = describeJobFailure(resource, record.failed);
+  return { state: 'failed', because, atMs: statSync(buildJobRecordPath(resource)).mtimeMs };
+}
+
+/** The job may have run an earlier release. The details of a retired code do not fit the message of its successor. */
+export function describeJobFailure(resource: string, recorded: Reason | undefined): Reason {
+  const step = 'the background job';
+  if (recorded === undefined) {
+    const message = `another process ended the job (journalctl -u ${buildRejoinUnitName(resource)})`;
+    return { code: 'REJOIN_FAILED', step, message };
+  }
+  const { code, ...details } = recorded;
+  if (translateCode(code) === code) return recorded;
+  return { code: 'REJOIN_FAILED', step, message: [translateCode(code), ...Object.values(details)].join(': ') };
 }

@@ -4,7 +4,6 @@
 // docs/troubleshoot/operations.md, "The agent cannot log in".
 import { exit, exitAfter, waitOrFail, type Decision, type RuleArguments } from '../decision.ts';
 import { isReplicated, listPeers, type AgentCall } from '../invocation.ts';
-import type { Reason } from '../reasons.ts';
 import { findPromotedNode, type Snapshot } from '../snapshot.ts';
 import type { Step } from '../steps.ts';
 import { readAttribute } from './attributes.ts';
@@ -15,7 +14,7 @@ import { banRoguePrimary, findNoQuorumReason, findRogueReasonInCib } from './ele
 import { selectMonitorUser } from './monitor.ts';
 import { banThisNode } from './promotion-score.ts';
 import { recordRestartEnd, restartOnRequest } from './restart.ts';
-import { recordObstacle } from './settings/standby-obstacle.ts';
+import { recordObstacle, type Obstacle } from './settings/standby-obstacle.ts';
 import { listCertainlyAbsentPeers, needsRecordProof, recordCommitWait } from './sync/record-proof.ts';
 import { recordStandby } from './sync/standby-record.ts';
 import { awaitStandbys, removeSyncStandby, type StandbyRecordPlan } from './sync/standbys.ts';
@@ -26,13 +25,13 @@ const maxMessageLength = 400;
 
 const isPrimary = ({ snapshot, call }: RuleArguments): boolean => isReplicated(call) && !snapshot.standbySignal;
 
-function describeLockout({ snapshot, call }: RuleArguments): Reason {
+function describeLockout({ snapshot, call }: RuleArguments): Obstacle {
   const { session } = snapshot;
   const failure = session !== undefined && 'failure' in session ? session.failure : undefined;
   if (failure?.lockout === undefined)
-    return { code: 'FULL', role: isPrimary({ snapshot, call }) ? 'primary' : 'running' };
+    return { code: 'CONNECTIONS_FULL', role: isPrimary({ snapshot, call }) ? 'primary' : 'running' };
   const message = failure.message.slice(0, maxMessageLength);
-  return { code: 'LOGIN_REFUSED', user: selectMonitorUser(call), cause: failure.lockout, message };
+  return { code: 'AGENT_LOCKED_OUT', user: selectMonitorUser(call), cause: failure.lockout, message };
 }
 
 /** The rule for a start or a promotion, which cannot be checked without a session. */
@@ -45,7 +44,7 @@ export function monitorWithoutSession(snapshot: Snapshot, call: AgentCall): Deci
   const context = { snapshot, call };
   const because = describeLockout(context);
   if (!isReplicated(call)) return exit('success', because);
-  if (because.code === 'LOGIN_REFUSED' && isFirstProbe(context)) return exit('generic', because);
+  if (because.code === 'AGENT_LOCKED_OUT' && isFirstProbe(context)) return exit('generic', because);
   return isPrimary(context) ? monitorPrimary(because, context) : monitorStandby(because, context);
 }
 
@@ -60,10 +59,10 @@ function isFirstProbe({ snapshot, call }: RuleArguments): boolean {
 }
 
 /** A standby that cannot report its end of WAL leaves the election. At the connection limit it stays a candidate. */
-function monitorStandby(because: Reason, context: RuleArguments): Decision {
+function monitorStandby(because: Obstacle, context: RuleArguments): Decision {
   const { snapshot, call } = context;
   if (snapshot.cluster === undefined) return exit('success', because);
-  const isBanned = because.code === 'LOGIN_REFUSED' || call.probe;
+  const isBanned = because.code === 'AGENT_LOCKED_OUT' || call.probe;
   const steps = [
     ...recordObstacle(because, context),
     ...(isBanned ? [...banThisNode(context), ...deletePublishedPosition(snapshot, call)] : []),
@@ -74,7 +73,7 @@ function monitorStandby(because: Reason, context: RuleArguments): Decision {
   );
 }
 
-function monitorPrimary(because: Reason, context: RuleArguments): Decision {
+function monitorPrimary(because: Obstacle, context: RuleArguments): Decision {
   if (context.snapshot.cluster === undefined) return exit(context.call.probe ? 'generic' : 'promoted', because);
   const rejection = rejectRogue(context);
   if (rejection !== undefined) return rejection;
@@ -92,7 +91,7 @@ function rejectRogue(context: RuleArguments): Decision | undefined {
 }
 
 /** Without pg_stat_replication, the primary can record a standby as out, but never as current. */
-function recordStandbys(because: Reason, context: RuleArguments): Decision {
+function recordStandbys(because: Obstacle, context: RuleArguments): Decision {
   const plan: StandbyRecordPlan =
     context.call.parameters.rep_mode === 'sync'
       ? releaseCommits(context)
@@ -115,8 +114,8 @@ function releaseCommits(context: RuleArguments): StandbyRecordPlan {
  * maximum_lag_on_failover needs the primary's end of WAL. A refused login may last for days, so no standby stays within
  * the limit.
  */
-function recordAbsentStandbys({ code }: Reason, context: RuleArguments): readonly Step[] {
-  const isLagUnchecked = code === 'LOGIN_REFUSED' && context.call.parameters.maximum_lag_on_failover > 0;
+function recordAbsentStandbys({ code }: Obstacle, context: RuleArguments): readonly Step[] {
+  const isLagUnchecked = code === 'AGENT_LOCKED_OUT' && context.call.parameters.maximum_lag_on_failover > 0;
   const absent = listCertainlyAbsentPeers(context);
   const peers = listPeers(context.call).filter(
     (peer) => isLagUnchecked || absent.includes(peer) || hasLostReceiver(peer, context),

@@ -13,7 +13,12 @@ import { recordRestartEnd, restartOnRequest } from './restart.ts';
 import { applyOwnBan, banThisNode, electThisNode, isElected } from './promotion-score.ts';
 import { holdElection } from './election/election.ts';
 import { deletePublishedPosition } from './election/published-wal-end.ts';
-import { formatTimelineId, recordPrimaryTimeline, recordMissingPromotion } from './election/timeline-record.ts';
+import {
+  formatTimelineId,
+  recordPrimaryTimeline,
+  recordMissingPromotion,
+  timelineUnrecorded,
+} from './election/timeline-record.ts';
 import { mayHaveGivenUpTimeline } from './election/given-up-mark.ts';
 import { recordPrimaryPosition, withdrawPeerConsents } from './election/lag.ts';
 import { recordLostReceiver } from './election/lost-receiver.ts';
@@ -24,7 +29,7 @@ import {
   recordStandbyObstacle,
 } from './settings/standby-obstacle.ts';
 import { findFollowFailure } from './rejoin/follow-failure.ts';
-import { findOverridingSyncNames } from './settings/overrides.ts';
+import { buildSyncNamesReason, findOverridingSyncNames } from './settings/overrides.ts';
 import { disqualifyPeers } from './sync/standby-record.ts';
 import {
   banRoguePrimary,
@@ -94,7 +99,7 @@ function rejectOrRecordPrimary(answer: ServerStatus, context: RuleArguments): De
   });
   return timeline.length === 0
     ? undefined
-    : { ...lookAgainAfter(...timeline), otherwise: { exit: 'promoted', because: { code: 'TIMELINE_UNRECORDED' } } };
+    : { ...lookAgainAfter(...timeline), otherwise: { exit: 'promoted', because: timelineUnrecorded } };
 }
 
 /**
@@ -138,7 +143,12 @@ function adoptRunningPrimary({ snapshot, call }: RuleArguments): Decision | unde
     ...disqualifyPeers({ snapshot, call }),
     ...electThisNode({ snapshot, call }),
   ];
-  return { ...lookAgainAfter(...steps), otherwise: { exit: 'promoted', because: { code: 'TAKEOVER_UNRECORDED' } } };
+  const because: Reason = {
+    code: 'ATTRIBUTE_NOT_WRITTEN',
+    attribute: 'the promotion score and attributes of this primary',
+    message: 'Pacemaker might demote it. If this repeats, look for crm_attribute in pacemaker.log',
+  };
+  return { ...lookAgainAfter(...steps), otherwise: { exit: 'promoted', because } };
 }
 
 /**
@@ -187,7 +197,7 @@ function lookAgainAfterReload(steps: readonly Step[], { snapshot, call }: RuleAr
   const { tmpdir, config } = call.parameters;
   const found = findOverridingSyncNames(snapshot, call);
   const unread: Reason = { code: 'SYNC_NAMES_UNREAD', file: `${tmpdir}/rep_mode.conf`, config };
-  const because: Reason = found === undefined ? unread : { code: 'SYNC_NAMES_PLACED', ...found };
+  const because: Reason = found === undefined ? unread : buildSyncNamesReason(found);
   return { ...lookAgainAfter(...steps, { do: 'wait', ms: 1000 }), otherwise: { exit: 'promoted', because } };
 }
 
@@ -283,6 +293,6 @@ export function monitorSingleServer(snapshot: Snapshot, call: AgentCall): Decisi
 
 export function monitorStoppedServer(snapshot: Snapshot, call: AgentCall): Decision {
   const { cause } = snapshot;
-  const because: Reason | undefined = cause === undefined ? undefined : { code: 'SERVER_ENDED', cause };
+  const because: Reason | undefined = cause === undefined ? undefined : { code: 'SERVER_FAILED', at: 'run', cause };
   return exitAfter('notRunning', recordReceiverStatus('ERROR', snapshot, call), because);
 }

@@ -19,7 +19,12 @@ import { awaitDemotionWal } from './election/handover.ts';
 import { fetchUnsentWal } from './election/unsent-wal.ts';
 import { stopPeersOfGivenUpTimelines } from './election/give-up.ts';
 import { deleteGivenUpMark } from './election/given-up-mark.ts';
-import { deleteLaterPromotions, formatTimelineId, isPromotionOrdered } from './election/timeline-record.ts';
+import {
+  deleteLaterPromotions,
+  formatTimelineId,
+  isPromotionOrdered,
+  timelineUnrecorded,
+} from './election/timeline-record.ts';
 import { recordPromotionIntent } from './election/promotion-intent.ts';
 import { classifyHolding, readAcceptedLoss, describePossibleLoss } from './election/lag.ts';
 import { awaitMonitorSql, findMonitorSqlFailure } from './monitor.ts';
@@ -50,7 +55,7 @@ export function promoteStandby(snapshot: Snapshot, call: AgentCall): Decision {
 export function restartBeforePromotion(snapshot: Snapshot, call: AgentCall): Decision | undefined {
   if (call.parameters.restart_on_promote) return undefined;
   const because = findStandbyObstacle({ snapshot, call });
-  return because?.code === 'LIMITS_BELOW'
+  return because?.obstacle === 'LIMITS_BELOW'
     ? {
         ...lookAgainAfter(...buildStandbyRestartSteps({ snapshot, call })),
         because,
@@ -183,7 +188,10 @@ export function resumePromotion(snapshot: Snapshot, call: AgentCall): Decision {
         { do: 'remove file', file: 'standby.signal' },
         { do: 'start server', ...buildSettingOverrides({ snapshot, call }) },
       )
-    : exit('generic', cause === '' ? { code: 'NOT_RUNNING', action: 'promote' } : { code: 'SERVER_ENDED', cause });
+    : exit(
+        'generic',
+        cause === '' ? { code: 'NOT_RUNNING', action: 'promote' } : { code: 'SERVER_FAILED', at: 'run', cause },
+      );
 }
 
 /**
@@ -201,7 +209,7 @@ export function finishPromotion(snapshot: Snapshot, call: AgentCall): Decision {
     answer === undefined ? [] : setOwnAttribute(snapshot, call, { key: 'timeline', value: formatTimelineId(answer) });
   const isMarked = readAttribute(snapshot, call, { node: call.node, key: 'promoting' }) !== undefined;
   if (record.length > 0 && isMarked)
-    return { ...lookAgainAfter(...record), otherwise: { exit: 'success', because: { code: 'TIMELINE_UNRECORDED' } } };
+    return { ...lookAgainAfter(...record), otherwise: { exit: 'success', because: timelineUnrecorded } };
   const slots = takeOverSlots(answer, { snapshot, call });
   const steps = [
     ...createMissingSlots(answer, call),

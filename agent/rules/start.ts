@@ -10,7 +10,7 @@ import { setOwnAttribute } from './attributes.ts';
 import { banBeforeStart } from './promotion-score.ts';
 import { moveToBackgroundJob } from './rejoin/rejoin-job.ts';
 import { deleteElectionFiles } from './election/election.ts';
-import { buildSettingOverrides, findStartRefusal } from './settings/overrides.ts';
+import { buildSyncNamesReason, buildSettingOverrides, findStartRefusal } from './settings/overrides.ts';
 import { formatRecoveryConf } from './settings/recovery-conf.ts';
 import { hasRogueData, lockRogueData, recordMissingPromotion } from './election/timeline-record.ts';
 import { deleteGivenUpMark } from './election/given-up-mark.ts';
@@ -81,10 +81,9 @@ export function startStandby(snapshot: Snapshot, call: AgentCall): Decision {
   if (unknown.length > 0) {
     const cluster = Object.keys(snapshot.cluster?.nodes ?? {}).join(' ');
     return exit('configured', {
-      code: 'NODES_UNKNOWN',
-      unknown: unknown.join(' '),
+      code: 'NODE_LIST_WRONG',
+      problem: `node_list names ${unknown.join(' ')}, but the nodes of the cluster are: ${cluster}`,
       list: call.parameters.node_list,
-      cluster,
     });
   }
   const before = [...concludePromotion({ snapshot, call }).steps, ...prepareStandbyStart(snapshot, call)];
@@ -155,7 +154,7 @@ export function prepareStandbyStart(snapshot: Snapshot, call: AgentCall): readon
 export function finishStandbyStart(snapshot: Snapshot, call: AgentCall): Decision {
   const answer = getServerStatus(snapshot);
   const names = answer?.synchronousStandbyNames ?? '';
-  if (names !== '') return exit('configured', { code: 'SYNC_NAMES_SET', names });
+  if (names !== '') return exit('configured', buildSyncNamesReason({ place: 'the configuration', names }));
   const alone = setOwnAttribute(snapshot, call, { key: 'status', value: 'HS:alone' });
   if (isWaitingForStream(snapshot, call)) return lookAgainAfter(...alone, watchPrimaryStep);
   return exitAfter('success', [

@@ -35,6 +35,8 @@ export type ValidationFailure = { readonly exit: ExitCodeName; readonly reason: 
 type NodeCheck = (call: AgentCall, facts: NodeFacts) => ValidationFailure | undefined;
 
 const buildFailure = (exit: ExitCodeName, reason: Reason): ValidationFailure => ({ exit, reason });
+const refuseParameters = (problems: string): ValidationFailure =>
+  buildFailure('configured', { code: 'PARAMETERS_WRONG', problems });
 
 /** The checks that run before every action except stop, and in validate-all at any OCF_CHECK_LEVEL. */
 const basicChecks: readonly NodeCheck[] = [
@@ -42,7 +44,7 @@ const basicChecks: readonly NodeCheck[] = [
     user === undefined ? buildFailure('installed', { code: 'NO_SUCH_USER', user: call.parameters.pgdba }) : undefined,
   ({ parameters: p }) =>
     p.monitor_password !== '' && p.monitor_user === ''
-      ? buildFailure('configured', { code: 'PASSWORD_WITHOUT_USER' })
+      ? refuseParameters('monitor_password is set, but monitor_user is not')
       : undefined,
 ];
 
@@ -51,7 +53,7 @@ const buildProgramCheck =
   ({ parameters }, { isProgram }) =>
     isProgram(parameters[parameter])
       ? undefined
-      : buildFailure('installed', { code: 'PROGRAM_MISSING', parameter, file: parameters[parameter] });
+      : buildFailure('installed', { code: 'SOFTWARE_MISSING', parameter, file: parameters[parameter] });
 
 const checkConfigFile: NodeCheck = ({ parameters, probe }, { configText, mayLackData }) =>
   configText === undefined && !probe && !(parameters.config.startsWith(`${parameters.pgdata}/`) && mayLackData())
@@ -60,7 +62,7 @@ const checkConfigFile: NodeCheck = ({ parameters, probe }, { configText, mayLack
 
 const checkSocketdir: NodeCheck = ({ parameters }, { configText }) =>
   /^\s*unix_socket_director(?:y|ies)\s*=/m.test(configText ?? '') && parameters.socketdir === ''
-    ? buildFailure('configured', { code: 'SOCKETDIR_REQUIRED', file: parameters.config })
+    ? refuseParameters(`socketdir must be set, because ${parameters.config} sets unix_socket_directories`)
     : undefined;
 
 const checkDataWritable: NodeCheck = ({ parameters, probe }, facts) =>
@@ -71,10 +73,7 @@ const checkDataWritable: NodeCheck = ({ parameters, probe }, facts) =>
 /** pg_ctl puts the data directory into a shell command, in double quotes and without escapes. */
 const checkDataPath: NodeCheck = ({ parameters }) =>
   /["`]|\$[\w{(]/.test(parameters.pgdata)
-    ? buildFailure('configured', {
-        code: 'PARAMETERS_WRONG',
-        problems: 'pgdata has ", ` or $, with which pg_ctl cannot start a server',
-      })
+    ? refuseParameters('pgdata has ", ` or $, with which pg_ctl cannot start a server')
     : undefined;
 
 const isStreamingMode = (call: AgentCall): boolean => isReplicated(call) || call.parameters.rep_mode === 'slave';
@@ -88,36 +87,44 @@ const checkServerVersion: NodeCheck = (call, { dataVersion }) => {
 
 const checkMasterIp: NodeCheck = (call) =>
   isStreamingMode(call) && call.parameters.master_ip === ''
-    ? buildFailure('configured', { code: 'MASTER_IP_REQUIRED' })
+    ? refuseParameters('master_ip must be set in modes async, sync and slave')
     : undefined;
 
 const checkRepMode: NodeCheck = (call) => {
   const mode = call.parameters.rep_mode;
   if (!['none', 'async', 'sync', 'slave'].includes(mode))
-    return buildFailure('configured', { code: 'REP_MODE_UNKNOWN', mode });
+    return refuseParameters(`rep_mode="${mode}" is not none, async, sync or slave`);
   if (isReplicated(call) && !call.promotable) return buildFailure('configured', { code: 'NOT_PROMOTABLE_CLONE', mode });
-  return mode === 'slave' && call.promotable ? buildFailure('configured', { code: 'PROMOTABLE_SLAVE' }) : undefined;
+  return mode === 'slave' && call.promotable
+    ? refuseParameters('rep_mode=slave cannot be used in a promotable clone')
+    : undefined;
 };
 
 const checkExternalStandbys: NodeCheck = ({ parameters: p }) => {
   if (p.external_standby_node_list.trim() === '') return undefined;
-  if (p.rep_mode !== 'sync') return buildFailure('configured', { code: 'EXTERNAL_NEEDS_SYNC' });
+  if (p.rep_mode !== 'sync') return refuseParameters('external_standby_node_list needs rep_mode=sync');
   // With synchronous_standbys (quorum commit), an external standby could be the only one to confirm a commit. But such
   // a standby is never promoted, and no election waits for it.
-  return p.synchronous_standbys > 0 ? buildFailure('configured', { code: 'EXTERNAL_NO_QUORUM' }) : undefined;
+  return p.synchronous_standbys > 0
+    ? refuseParameters(
+        'external_standby_node_list cannot be combined with synchronous_standbys: a failover would lose the commits that only an external standby has confirmed',
+      )
+    : undefined;
 };
 
 const checkDemoteTo: NodeCheck = ({ parameters: p }) =>
   ['stopped', 'standby'].includes(p.demote_to)
     ? undefined
-    : buildFailure('configured', { code: 'DEMOTE_TO_UNKNOWN', value: p.demote_to });
+    : refuseParameters(`demote_to="${p.demote_to}" is not stopped or standby`);
 
 const checkNodeList: NodeCheck = (call) => {
   if (!isReplicated(call)) return undefined;
-  if (call.members.length === 0) return buildFailure('configured', { code: 'NODE_LIST_REQUIRED' });
-  return call.members.includes(call.node)
-    ? undefined
-    : buildFailure('configured', { code: 'NODE_NOT_LISTED', node: call.node, list: call.parameters.node_list });
+  if (call.members.includes(call.node)) return undefined;
+  const problem =
+    call.members.length === 0
+      ? 'node_list must name all nodes in modes async and sync'
+      : `this node, "${call.node}" in Pacemaker, is missing from node_list`;
+  return buildFailure('configured', { code: 'NODE_LIST_WRONG', problem, list: call.parameters.node_list });
 };
 
 const checkPassfile: NodeCheck = ({ parameters: p, probe }, { isPrivate }) =>
@@ -128,12 +135,19 @@ const checkPassfile: NodeCheck = ({ parameters: p, probe }, { isPrivate }) =>
 const checkSlotPrefix: NodeCheck = ({ parameters: p }) =>
   /^[a-z0-9_]*$/.test(p.replication_slot_name)
     ? undefined
-    : buildFailure('configured', { code: 'SLOT_NAME_WRONG', name: p.replication_slot_name });
+    : refuseParameters(
+        `replication_slot_name="${p.replication_slot_name}" may contain only lower-case letters, digits and _`,
+      );
 
 const checkSlotNames: NodeCheck = (call) => {
   const objection = isReplicated(call) ? findSlotNameProblem(call) : undefined;
   const name = call.parameters.replication_slot_name;
-  return objection && buildFailure('configured', { code: 'SLOT_NAMES_WRONG', name, ...objection });
+  return (
+    objection &&
+    refuseParameters(
+      `replication_slot_name gives ${objection.node} no valid slot: ${objection.why} (replication_slot_name="${name}"). Shorten it, or the node names`,
+    )
+  );
 };
 
 /**
@@ -151,13 +165,12 @@ const oldestSlotSyncVersion = 17;
 
 const checkLogicalSlots: NodeCheck = (call, { dataVersion }) => {
   if (!isReplicated(call) || !isSlotSyncEnabled(call)) return undefined;
-  const needs =
-    dataVersion !== undefined && !(Number.parseInt(dataVersion, 10) >= oldestSlotSyncVersion)
-      ? `PostgreSQL ${oldestSlotSyncVersion} or later, not ${dataVersion.trim()}`
-      : 'replication_slot_name';
-  return needs === 'replication_slot_name' && call.parameters.replication_slot_name !== ''
-    ? undefined
-    : buildFailure('configured', { code: 'LOGICAL_SLOTS_UNSUPPORTED', needs });
+  if (dataVersion !== undefined && !(Number.parseInt(dataVersion, 10) >= oldestSlotSyncVersion))
+    return refuseParameters(
+      `logical_slots=synchronised needs PostgreSQL ${oldestSlotSyncVersion} or later, not ${dataVersion.trim()}: upgrade, or set logical_slots=keep`,
+    );
+  if (call.parameters.replication_slot_name !== '') return undefined;
+  return refuseParameters('logical_slots=synchronised needs replication_slot_name');
 };
 
 /**

@@ -1,12 +1,12 @@
-// The catalogues of codes, by owner. A code is unique within its catalogue, but may have another meaning in another
-// one.
+// The registry of all codes, which `cfha explain CODE` and docs/messages.md present. A name means one fault, and one
+// catalogue declares and explains it.
 import { reasons } from '../../agent/reasons.ts';
 import { remedies } from '../../agent/remedies.ts';
-import { messageTexts, type MessageText } from '../../region/messages.ts';
-import { feedFindings } from '../../feed/rules/finding-codes.ts';
-import { healthReasons } from '../../serve/reasons.ts';
+import { messageTexts, sharedMessages, type MessageText } from '../../region/messages.ts';
+import { feedFindings, sharedFeedFindings } from '../../feed/rules/finding-codes.ts';
+import { healthReasons, sharedHealthReasons } from '../../serve/reasons.ts';
 import { getOwn } from '../../lib/own-property.ts';
-import { maintenanceAdvice } from '../../maintenance/rules/advice-codes.ts';
+import { maintenanceAdvice, sharedAdvice } from '../../maintenance/rules/advice-codes.ts';
 import { siteProblems } from '../../meta/status/site-problems.ts';
 import { statusCodes } from '../../meta/status/codes.ts';
 import type { CodeText } from '../../meta/status/declaration.ts';
@@ -16,7 +16,11 @@ import { staticChecks } from '../../verify/static/checks.ts';
 import { pairCheckFaults, regionCheckFaults, type FaultsByCode } from './check-faults.ts';
 
 type Meaning = Pick<DocumentedMessage, 'code' | 'text' | 'remedy'>;
-type Catalogue = Pick<DocumentedMessage, 'program' | 'page'> & { readonly meanings: readonly Meaning[] };
+export type Catalogue = Pick<DocumentedMessage, 'program' | 'page'> & {
+  readonly meanings: readonly Meaning[];
+  /** The codes of other catalogues that this program reports too. */
+  readonly shared?: readonly string[];
+};
 
 function listProblems(problems: Readonly<Record<string, CodeText>>): readonly Meaning[] {
   return Object.entries(problems).map(([code, { text, remedy }]) => ({ code, text, remedy }));
@@ -30,29 +34,41 @@ function listChecks(
 }
 
 function listAgentMessages(): readonly Meaning[] {
-  const codes = Object.keys(reasons) as (keyof typeof reasons)[];
+  const codes = Object.keys(remedies) as (keyof typeof remedies)[];
   return codes.map((code) => ({ code, text: fillPlaceholders(reasons[code]), remedy: remedies[code] }));
 }
 
 function listBootstrapMessages(): readonly Meaning[] {
-  return Object.entries<(details: never) => MessageText>(messageTexts).map(([code, message]) => {
-    const [text, remedy] = fillPlaceholders(message);
-    return { code, text, remedy };
-  });
+  const codes = Object.keys(messageTexts) as (keyof typeof messageTexts)[];
+  return codes
+    .filter((code) => !sharedMessages.includes(code))
+    .map((code) => {
+      const [text, remedy] = fillPlaceholders<MessageText>(messageTexts[code]);
+      return { code, text, remedy };
+    });
 }
 
 export const messagesPage = 'docs/messages.md';
 
-/** Add a catalogue at the end: on each page, the first owner of a code has the anchor `#CODE`, to which alerts link. */
 export const catalogues = {
-  agent: { program: 'the agent', page: messagesPage, meanings: listAgentMessages() },
+  agent: {
+    program: 'the agent',
+    page: messagesPage,
+    meanings: listAgentMessages(),
+    shared: Object.keys(reasons).filter((code) => !Object.hasOwn(remedies, code)),
+  },
   status: {
     program: 'cfha status',
     page: messagesPage,
     meanings: listProblems(statusCodes),
   },
   'sites-status': { program: 'cfha sites status', page: messagesPage, meanings: listProblems(siteProblems) },
-  bootstrap: { program: 'cfha bootstrap', page: messagesPage, meanings: listBootstrapMessages() },
+  bootstrap: {
+    program: 'cfha bootstrap',
+    page: messagesPage,
+    meanings: listBootstrapMessages(),
+    shared: sharedMessages,
+  },
   verify: {
     program: 'cfha verify',
     page: 'docs/reference/checks.md',
@@ -63,11 +79,28 @@ export const catalogues = {
     page: messagesPage,
     meanings: listChecks(pairChecks, pairCheckFaults),
   },
-  health: { program: 'the health endpoint', page: messagesPage, meanings: listProblems(healthReasons) },
-  feed: { program: 'cfha feed init', page: messagesPage, meanings: listProblems(feedFindings) },
-  maintenance: { program: 'cfha maintain-tables', page: messagesPage, meanings: listProblems(maintenanceAdvice) },
+  health: {
+    program: 'the health endpoint',
+    page: messagesPage,
+    meanings: listProblems(healthReasons),
+    shared: sharedHealthReasons,
+  },
+  feed: {
+    program: 'cfha feed init',
+    page: messagesPage,
+    meanings: listProblems(feedFindings),
+    shared: sharedFeedFindings,
+  },
+  maintenance: {
+    program: 'cfha maintain-tables',
+    page: messagesPage,
+    meanings: listProblems(maintenanceAdvice),
+    shared: sharedAdvice,
+  },
 } as const satisfies Record<string, Catalogue>;
 
 export type Owner = keyof typeof catalogues;
 
-export const owners = Object.keys(catalogues) as readonly Owner[];
+export const documentedMessages: readonly DocumentedMessage[] = Object.values<Catalogue>(catalogues).flatMap(
+  ({ program, page, meanings }) => meanings.map((meaning) => ({ ...meaning, program, page, anchor: meaning.code })),
+);

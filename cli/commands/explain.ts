@@ -11,7 +11,10 @@ export const explainDeclaration = declareCommand({
   target: 'one node',
   effect: 'reads',
   positionals: {
-    word: { type: 'string', describe: `Code of a message, such as LOCKED; or the ${resourceOption.describe}` },
+    word: {
+      type: 'string',
+      describe: `Code of a message, such as FORMER_PRIMARY_LOCKED; or the ${resourceOption.describe}`,
+    },
   },
   options: {
     resource: resourceOption,
@@ -21,7 +24,7 @@ export const explainDeclaration = declareCommand({
   },
   examples: [
     ['cfha explain', 'the state of this node; on a node of the region, as root'],
-    ['cfha explain LOCKED', 'what a message means and what to do; on any host, as any user'],
+    ['cfha explain FORMER_PRIMARY_LOCKED', 'what a message means and what to do; on any host, as any user'],
   ],
   exitCodes: {
     0: 'explained',
@@ -43,6 +46,6 @@ export const explainDeclaration = declareCommand({
  */
 async function explainMessage(word: string, json: boolean, output: Output): Promise<number | undefined> {
   const { explainCode } = await import('../../explain/documented-message.ts');
-  const { documentedMessages: messages } = await import('../message-list.ts');
+  const { documentedMessages: messages } = await import('../codes/catalogues.ts');
   return explainCode(word, { json, messages }, output);
 }

@@ -191,7 +191,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: a database has used over a billion transaction IDs, and all writes stop shortly before their wraparound"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: a database has old unfrozen rows, and all writes stop shortly before the wraparound of its transaction IDs, at two billion"
           description: "Run cfha status on a node of the region. The remedy: cfha explain WRAPAROUND_NEAR"
           runbook: docs/messages.md#WRAPAROUND_NEAR
       - alert: CfhaSequenceEnds
@@ -263,7 +263,7 @@ groups:
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='PROMOTED_BY_HAND'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: a server runs as a primary that Pacemaker has not promoted; Pacemaker stops it when the region leaves maintenance mode"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='PROMOTED_BY_HAND'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: a server runs as a primary that Pacemaker has not promoted; Pacemaker stops it, unless the region is in maintenance mode"
           description: "Run cfha status on a node of the region. The remedy: cfha explain PROMOTED_BY_HAND"
           runbook: docs/messages.md#PROMOTED_BY_HAND
       - alert: CfhaProblemMaintenance
@@ -335,7 +335,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='CONNECTIONS_FULL'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: the primary refuses new clients, because all connections are in use"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='CONNECTIONS_FULL'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: a server refuses new clients, because all connections are in use"
           description: "Run cfha status on a node of the region. The remedy: cfha explain CONNECTIONS_FULL"
           runbook: docs/messages.md#CONNECTIONS_FULL
       - alert: CfhaProblemWriteUntested
@@ -367,7 +367,7 @@ groups:
         for: 30s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='SERVER_SILENT'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: PostgreSQL or the whole node does not answer on its port, although Pacemaker reports the server as running"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='SERVER_SILENT'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: PostgreSQL or the whole node does not answer in time, although the server counts as running"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SERVER_SILENT"
           runbook: docs/messages.md#SERVER_SILENT
       - alert: CfhaProblemNodeOffline
@@ -575,7 +575,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='SOFTWARE_MISSING'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: a standby lacks a library, an extension, a locale, a text-search file or a program that it needs as the primary"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='SOFTWARE_MISSING'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: a node lacks a library, an extension, a locale, a text-search file or a program that it needs, at the latest as the primary"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SOFTWARE_MISSING"
           runbook: docs/messages.md#SOFTWARE_MISSING
       - alert: CfhaProblemCollationsDiffer

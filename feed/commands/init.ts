@@ -85,7 +85,7 @@ function listFindings(
 ): readonly Finding[] {
   const unread = Object.entries(readErrors).map(([region, problem]): Finding => ({
     level: 'error',
-    code: 'SILENT',
+    code: 'FEED_SILENT',
     where: `region ${region}`,
     problem,
     remedy: 'correct host, user, the password file, or pg_hba.conf of the region',

@@ -1,8 +1,7 @@
 // The codes of `cfha feed init`, each with its meaning and its remedy. A finding adds the names and the exact command.
-import { supportedVersions } from '../../lib/postgres/versions.ts';
 
 export const feedFindings = {
-  SILENT: {
+  FEED_SILENT: {
     text: 'a region does not answer, refuses the login, or is the global database itself',
     remedy: 'Check the server, its address in the feed file, and the password file.',
   },
@@ -10,52 +9,34 @@ export const feedFindings = {
     text: 'the server is a standby',
     remedy: 'In the feed file, use an address that leads to the primary, such as the virtual IP.',
   },
-  VERSION: { text: `PostgreSQL is older than ${supportedVersions.from}`, remedy: 'Upgrade PostgreSQL.' },
-  RIGHTS: {
+  FEED_RIGHTS: {
     text: 'a role of the feed file may not subscribe, publish or read all rows',
     remedy:
       'Use a superuser for the global database. For a region, use the owner of the database and its tables. With row security, `login.user` needs `BYPASSRLS`.',
   },
-  WAL_LEVEL: {
-    text: '`wal_level` of the region is not `logical`',
-    remedy: 'Set it to `logical`, and restart the servers of the region.',
-  },
-  WAL_LIMIT: {
-    text: 'WAL can fill the disk of the region while the global database is unreachable',
-    remedy: 'Set `max_slot_wal_keep_size` in the region.',
-  },
-  SLOTS: {
-    text: 'the region has fewer than two free replication slots or WAL senders',
-    remedy: 'Raise `max_replication_slots` and `max_wal_senders`, and restart the servers of the region.',
-  },
-  WORKERS: {
-    text: 'the global server has too few workers or replication origins for all regions',
-    remedy: 'Raise the settings in the message, and restart the global server.',
-  },
-  STANDBYS: {
+  FEED_STANDBYS: {
     text: 'the standbys of the global database are asynchronous, so its failover can lose rows',
     remedy: 'Use `rep_mode=sync` there, or run `cfha feed repair` after each failover.',
   },
-  FAILOVER: {
+  FEED_FAILOVER: {
     text: 'a failover of the region stops the feed, because no standby has the slot',
     remedy: 'Use PostgreSQL 17 or later on both sides, or run `cfha feed repair` after each failover.',
   },
-  LOGIN: {
+  FEED_LOGIN: {
     text: 'the global server cannot log in to the region for replication',
     remedy:
       'Provide a role with `LOGIN` and `REPLICATION`, its rule in pg_hba.conf, and its line in the password file.',
   },
-  ADDRESS: {
+  FEED_ADDRESS: {
     text: 'the subscription connects to another address than the feed file has',
     remedy: 'Use the virtual IP of the region in both.',
   },
-  TLS: {
+  FEED_TLS: {
     text: 'the global server does not verify the certificate of the region',
     remedy: 'Set `ca` for the region in the feed file, and run `cfha feed init`.',
   },
-  NO_TABLES: { text: 'the publication has no tables', remedy: 'Correct `exclude_tables`.' },
   TABLES: {
-    text: 'the tables of the feed file differ from those of the publication or the region',
+    text: 'the tables of the feed file differ from those of the publication or the region, or none is left',
     remedy: 'Correct the names in the feed file, or let `cfha feed init` change the publication.',
   },
   TRUNCATE: {
@@ -92,10 +73,6 @@ export const feedFindings = {
     remedy:
       '`--replace-region NUMBER` deletes the rows of a region there, and copies them again. For rows of an unknown region, set `region_rows`.',
   },
-  SLOT_LOST: {
-    text: 'the slot of the subscription is missing or invalid, so the global database lacks rows',
-    remedy: 'Run `cfha feed repair --region NUMBER`.',
-  },
   SLOT_TAKEN: {
     text: 'the region already has a slot of this name, which another database may be using',
     remedy: 'Choose a name such as `region_10_b` with the key `subscription`, or drop the slot if nothing uses it.',
@@ -108,10 +85,13 @@ export const feedFindings = {
     text: 'ManageIQ’s `db:migrate` cannot keep the regions and the global database in step',
     remedy: 'Make ManageIQ’s role a superuser in all databases, and replicate all rows of `schema_migrations_ran`.',
   },
-  PAUSED: {
+  FEED_PAUSED: {
     text: 'the subscription is disabled, and the region retains its WAL',
     remedy: 'Run `cfha feed resume --region NUMBER`.',
   },
 } as const;
 
-export type FindingCode = keyof typeof feedFindings;
+/** The findings that the status, the agent or bootstrap declares. */
+export const sharedFeedFindings = ['SETTING_TOO_LOW', 'SLOT_LOST', 'SLOTS_UNLIMITED', 'VERSION_UNSUPPORTED'] as const;
+
+export type FindingCode = keyof typeof feedFindings | (typeof sharedFeedFindings)[number];

@@ -23,7 +23,7 @@ function findWorkerShortage({ maxWorkers, maxOrigins }: GlobalFacts, regions: nu
   const needed = regions + 1;
   return unless(
     maxWorkers >= needed && maxOrigins >= needed,
-    'WORKERS',
+    'SETTING_TOO_LOW',
     `${regions} regions need ${needed} workers and replication origins; the server has ${maxWorkers} and ${maxOrigins}`,
     `set max_logical_replication_workers and max_replication_slots to at least ${needed + 2}, max_worker_processes to more, and restart the server`,
   );
@@ -43,7 +43,7 @@ export function findGlobalProblems(facts: GlobalFacts, regions: number): readonl
     ...findVersionProblem(facts.version),
     ...unless(
       facts.isSuperuser,
-      'RIGHTS',
+      'FEED_RIGHTS',
       'the role is not a superuser, and only a superuser can subscribe with a password file',
       'correct global.user; on the server itself, use the socket directory as global.host and postgres as global.user',
     ),
@@ -54,7 +54,7 @@ export function findGlobalProblems(facts: GlobalFacts, regions: number): readonl
     ...(needsCopy ? [] : workers),
     ...unless(
       facts.standbys !== 'asynchronous',
-      'STANDBYS',
+      'FEED_STANDBYS',
       'the standbys are asynchronous: a failover of the global database can lose rows that the regions do not send again',
       'replicate synchronously (rep_mode=sync), or compare all rows after each failover: cfha feed repair',
     ),
@@ -107,7 +107,12 @@ export function findAddedTableProblems(region: InspectedRegion, global: GlobalFa
 
 function findVersionProblem(serverVersionNum: number): readonly FeedProblem[] {
   const { from } = supportedVersions;
-  return unless(serverVersionNum >= from * 10_000, 'VERSION', `PostgreSQL is older than ${from}`, 'upgrade PostgreSQL');
+  return unless(
+    serverVersionNum >= from * 10_000,
+    'VERSION_UNSUPPORTED',
+    `PostgreSQL is older than ${from}`,
+    'upgrade PostgreSQL',
+  );
 }
 
 function findServerProblems(facts: RegionFacts): readonly FeedProblem[] {
@@ -116,7 +121,7 @@ function findServerProblems(facts: RegionFacts): readonly FeedProblem[] {
     ...findVersionProblem(facts.version),
     ...unless(
       facts.walLevel === 'logical',
-      'WAL_LEVEL',
+      'SETTING_TOO_LOW',
       `wal_level is ${facts.walLevel}`,
       'set wal_level to logical and restart the servers of the region; in a region file: postgres.settings.wal_level',
     ),
@@ -129,7 +134,7 @@ function findObstaclesToCreation(region: InspectedRegion): readonly FeedProblem[
   return [
     ...unless(
       facts.freeSlots > 1 && facts.freeSenders > 1,
-      'SLOTS',
+      'SETTING_TOO_LOW',
       `the subscription and its initial copy need two replication slots and two WAL senders; ${facts.freeSlots} and ${facts.freeSenders} are free`,
       'raise max_replication_slots and max_wal_senders, and restart the servers of the region',
     ),
@@ -148,7 +153,7 @@ function findInitialCopyProblems({ merge, mayReplace, number, setup }: Inspected
   return [
     ...unless(
       merge.loginFailure === undefined,
-      'LOGIN',
+      'FEED_LOGIN',
       `the global server cannot log in as ${setup.reader}: ${merge.loginFailure}`,
       'allow the role in pg_hba.conf of the region’s servers, for the addresses of the global servers; check the password, and the file of the key ca on the global servers',
     ),
@@ -172,19 +177,19 @@ function findLoginProblems({ facts, login, hasPassword }: InspectedRegion): read
   return [
     ...unless(
       facts.login !== undefined || facts.may.createLogin,
-      'LOGIN',
+      'FEED_LOGIN',
       `the role ${login} does not exist, and cfha needs a superuser to create it`,
       byHand,
     ),
     ...unless(
       facts.login === undefined || (facts.login.canLogin && facts.login.canReplicate),
-      'LOGIN',
+      'FEED_LOGIN',
       `the role ${login} lacks the attribute LOGIN or REPLICATION`,
       `as a superuser: alter role "${login}" login replication`,
     ),
     ...unless(
       hasPassword,
-      'LOGIN',
+      'FEED_LOGIN',
       `the password file has no password for ${login}`,
       `add the line HOST:PORT:DATABASE:${login}:PASSWORD`,
     ),
@@ -231,7 +236,7 @@ function findPausedProblem({ name, number }: InspectedRegion, { isEnabled }: Sub
   return [
     ...unless(
       isEnabled,
-      'PAUSED',
+      'FEED_PAUSED',
       `the subscription ${name} is disabled: the global database gets no changes, and the region retains its WAL`,
       `enable it: cfha feed resume --region ${number}`,
     ),
@@ -245,13 +250,13 @@ function findRegionWarnings(
   return [
     ...unless(
       facts.walLimitBytes !== undefined,
-      'WAL_LIMIT',
+      'SLOTS_UNLIMITED',
       'max_slot_wal_keep_size has no limit: while the global database is unreachable, WAL can fill the disk of the region',
       'set max_slot_wal_keep_size, for example to 4GB',
     ),
     ...unless(
       Math.min(facts.version, global.version) >= 170000,
-      'FAILOVER',
+      'FEED_FAILOVER',
       'without PostgreSQL 17 on both sides, a failover of the region stops the feed, because no standby has the slot; only the extension pg_failover_slots prevents that',
       `install the repair service, by the key feed of a region file. Or after each failover: cfha feed repair --region ${number}`,
     ),
@@ -273,13 +278,13 @@ function findConnectionRisks({
   return [
     ...unless(
       wanted.address === present.address,
-      'ADDRESS',
+      'FEED_ADDRESS',
       `${name} connects to ${present.address}, but the feed file has ${wanted.address}: cfha feed repair will refuse to create a new slot`,
       `use the virtual IP in both; if the feed file is right: cfha feed repair --region ${number} --moved`,
     ),
     ...unless(
       present.isVerified || (wanted.isVerified && 'sslmode' in setup.missingOptions),
-      'TLS',
+      'FEED_TLS',
       'the global server does not verify the certificate of the region, and may receive the rows in clear text',
       'set ca for the region in the feed file, for an appliance with sslmode: verify-ca; if the subscription connects by a URI, add sslmode=verify-full and sslrootcert to that',
     ),

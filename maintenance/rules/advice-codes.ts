@@ -9,10 +9,6 @@ export const maintenanceAdvice = {
     text: 'autovacuum starts too late for a busy table',
     remedy: 'Enable autovacuum for the table, and lower its `autovacuum_vacuum_scale_factor`.',
   },
-  FREEZING_LATE: {
-    text: 'a database has old unfrozen rows; at an age of two billion transactions, writes stop',
-    remedy: 'Run `vacuumdb --freeze` for that database, as postgres.',
-  },
   TRANSACTION_LONG: {
     text: 'a long transaction keeps VACUUM from removing dead rows',
     remedy: 'If the transaction can be aborted, end its process with `pg_terminate_backend`.',
@@ -27,4 +23,7 @@ export const maintenanceAdvice = {
   },
 } as const;
 
-export type AdviceCode = keyof typeof maintenanceAdvice;
+/** The advice that the status declares. */
+export const sharedAdvice = ['WRAPAROUND_NEAR'] as const;
+
+export type AdviceCode = keyof typeof maintenanceAdvice | (typeof sharedAdvice)[number];

@@ -65,7 +65,7 @@ function createAgeAdvice({ kind, name, database, age }: AgedObject): Advice {
   switch (kind) {
     case 'database':
       return {
-        code: 'FREEZING_LATE',
+        code: 'WRAPAROUND_NEAR',
         says: `the database ${name} has unfrozen rows that are ${millions} old; at 2000 million, writes stop`,
         todo: `as postgres: PGDATABASE=${quoted(name)} vacuumdb --freeze --min-xid-age=200000000`,
       };

@@ -23,8 +23,9 @@ export const statusProblems = {
     diagnosis: 'fencing',
   },
   PROMOTED_BY_HAND: {
-    text: 'a server runs as a primary that Pacemaker has not promoted; Pacemaker stops it when the region leaves maintenance mode',
-    remedy: 'Save what was written on that server, stop it, then run `cfha resume`.',
+    text: 'a server runs as a primary that Pacemaker has not promoted; Pacemaker stops it, unless the region is in maintenance mode',
+    remedy:
+      'In maintenance mode: save what was written on that server, stop it, then run `cfha resume`. Otherwise it returns as a standby within about a minute, if the parameter `rejoin` allows that. Find what started or promoted it: a unit enabled at boot, an administrator, a `recovery_target_action`. `cfha verify --static` finds such a unit, and a wrong attribute `RESOURCE-timeline` (restored backup, renamed node).',
     alert: { isCritical: true, seconds: 15, drill: 'cfha pause, then pg_ctl promote on the standby' },
     diagnosis: 'management',
   },
@@ -88,9 +89,9 @@ export const statusProblems = {
     diagnosis: 'writing',
   },
   CONNECTIONS_FULL: {
-    text: 'the primary refuses new clients, because all connections are in use',
+    text: 'a server refuses new clients, because all connections are in use',
     remedy:
-      'Close connections of the application, or raise `max_connections`. `pg_stat_activity` lists the connections.',
+      'Close connections of the application, or raise `max_connections`. `pg_stat_activity` lists the connections. The agent ends sessions only on a standby, for an election or a promotion.',
     alert: { seconds: 60, drill: 'open as many sessions as max_connections allows' },
     diagnosis: 'writing',
   },
@@ -115,8 +116,9 @@ export const statusProblems = {
     diagnosis: 'writing',
   },
   SERVER_SILENT: {
-    text: 'PostgreSQL or the whole node does not answer on its port, although Pacemaker reports the server as running',
-    remedy: 'Check the node and its firewall. If Pacemaker starts no recovery, run `cfha explain` on that node.',
+    text: 'PostgreSQL or the whole node does not answer in time, although the server counts as running',
+    remedy:
+      'Check the node, its firewall and the log of the server (`PGDATA/log`). Look for a full or stalled disk, or a high load. If Pacemaker starts no recovery, run `cfha explain` on that node.',
     alert: { seconds: 30, drill: 'stop the postmaster with SIGSTOP' },
     diagnosis: 'servers',
   },
@@ -134,7 +136,7 @@ export const statusProblems = {
   },
   NODE_REJOINING: {
     text: 'the node is being rewound or cloned',
-    remedy: 'Wait. `cfha status` shows the progress.',
+    remedy: 'Wait. `cfha status` shows the progress, and `journalctl -u cfpgsql-rejoin-postgresql` the log.',
     alert: { seconds: 3600, drill: 'cfha rejoin NODE --clone with a large database' },
     diagnosis: 'servers',
   },
@@ -147,7 +149,8 @@ export const statusProblems = {
   },
   SERVER_FAILED: {
     text: 'PostgreSQL has failed on the node, and Pacemaker does not run it there now',
-    remedy: 'Repair the cause in the exit reason, then run `cfha cleanup NODE`.',
+    remedy:
+      'Repair the cause in the exit reason, then run `cfha cleanup NODE`. The log of the server (`PGDATA/log`) has the details. If it has no error, look for the OOM killer: `journalctl -k`.',
     alert: { seconds: 60, drill: 'make the data directory of the standby unreadable, and restart its server' },
     diagnosis: 'servers',
   },
@@ -166,7 +169,8 @@ export const statusProblems = {
   },
   STANDBY_HINDERED: {
     text: 'the standby runs but cannot be promoted: its replay is paused, or a configured setting overrides the agent’s value',
-    remedy: 'Run the command that `cfha status` prints.',
+    remedy:
+      'Run the command in the message. Resume a replay that was paused by hand with `select pg_wal_replay_resume()`. Never resume one that has paused for settings below the primary’s, because the server would shut down: run `cfha restart NODE`, then raise them in the node’s own files. Remove an overriding setting, and reload.',
     alert: { seconds: 60, drill: 'select pg_wal_replay_pause() on the standby' },
     diagnosis: 'replication',
   },
@@ -268,7 +272,7 @@ export const statusProblems = {
   CLONE_IMPOSSIBLE: {
     text: 'the node cannot be cloned, although the parameter `rejoin` allows it',
     remedy:
-      'Move the data into a subdirectory of the mount point, with `pg_wal` inside it, so that the agent can rename the data directory. Or set `rejoin=rewind`.',
+      'Remove the obstacle in the message, then run `cfha cleanup`: make room, or create the directory of a tablespace. Move data at a mount point into a subdirectory, with `pg_wal` inside it, so that the agent can rename the data directory. Or set `rejoin=rewind`.',
     alert: {
       seconds: 15,
       drill: 'mount a file system at the data directory, and add clone to the agent’s parameter rejoin',
@@ -290,8 +294,8 @@ export const statusProblems = {
     diagnosis: 'disks',
   },
   SOFTWARE_MISSING: {
-    text: 'a standby lacks a library, an extension, a locale, a text-search file or a program that it needs as the primary',
-    remedy: 'Install on that node what `cfha status` names.',
+    text: 'a node lacks a library, an extension, a locale, a text-search file or a program that it needs, at the latest as the primary',
+    remedy: 'Install on that node what the message names. If PostgreSQL has failed, run `cfha cleanup NODE`.',
     alert: { seconds: 60, drill: 'create an extension, and remove its library on the standby' },
     diagnosis: 'settings',
   },

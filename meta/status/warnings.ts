@@ -21,8 +21,9 @@ export const statusWarnings = {
     diagnosis: 'settings',
   },
   WRAPAROUND_NEAR: {
-    text: 'a database has used over a billion transaction IDs, and all writes stop shortly before their wraparound',
-    remedy: 'End the slot or the transaction that `cfha status` names, then run `vacuumdb --all`. No failover helps.',
+    text: 'a database has old unfrozen rows, and all writes stop shortly before the wraparound of its transaction IDs, at two billion',
+    remedy:
+      'End the slot or the transaction that the message names, then run `vacuumdb --all --freeze`. No failover helps.',
     alert: {
       condition: 'transaction_ids_last',
       drill: 'advance the transaction ID of a test region with pg_resetwal -x',
@@ -77,7 +78,7 @@ export const statusWarnings = {
     diagnosis: 'fencing',
   },
   SLOT_LOST: {
-    text: 'WAL that the client of a replication slot needs has been removed',
+    text: 'a replication slot is missing, or WAL that its client needs has been removed',
     remedy:
       "For logical replication into the global database, run `cfha feed repair`. Drop a slot without a client: `select pg_drop_replication_slot('NAME')`.",
     diagnosis: 'wal',
@@ -112,7 +113,8 @@ export const statusWarnings = {
   },
   STANDBY_LAGGING: {
     text: 'a standby has much WAL to replay, so its promotion takes long; or it lacks the WAL of over 30 s, which a failover would lose',
-    remedy: 'Look for long queries, a slow disk or a slow network on that standby.',
+    remedy:
+      'Look for long queries, a slow disk or a slow network on that standby. For the health endpoint, the request’s `lag` is the limit.',
     diagnosis: 'replication',
   },
   READER_UNFIT: {
@@ -192,7 +194,8 @@ export const statusWarnings = {
   },
   CLUSTER_SILENT: {
     text: 'the HTTP health endpoint of a node gets no status from Pacemaker',
-    remedy: 'Run `systemctl status pacemaker cfha-status` on that node.',
+    remedy:
+      'Run `systemctl status pacemaker cfha-status` on that node. `cfha serve --install` installs the latter unit.',
     isNodeLocal: true,
   },
 } as const satisfies Readonly<Record<string, WarningDeclaration>>;

@@ -5,7 +5,7 @@ import { declareSshKeys } from '../../lib/config-file/ssh-values.ts';
 import { preferredPrimaryKey, readersVipKey, warmStandbyKey } from './schema/placement.ts';
 import { duration } from '../../lib/config-file/unit-values.ts';
 import { defaultFailureTimeoutSeconds } from '../../meta/watcher.ts';
-import { acceptableCodes, differenceIdPattern, retiredCodes } from '../messages.ts';
+import { acceptableCodes, differenceIdPattern, retiredAcceptableCodes, translateAcceptedCode } from '../messages.ts';
 import { isHostNameOrDomain } from './schema/access.ts';
 import { agentSchema } from './schema/agent.ts';
 import { feedServiceSchema } from './schema/feed.ts';
@@ -45,7 +45,7 @@ import { regionBackupSchema } from './schema/repository.ts';
 import { declareTurnOffKey } from '../../lib/config-file/turn-off-key.ts';
 import { findClosestWord } from '../../lib/host/did-you-mean.ts';
 
-const [firstCode = '', ...moreCodes] = [...acceptableCodes, ...retiredCodes];
+const [firstCode = '', ...moreCodes] = [...acceptableCodes, ...retiredAcceptableCodes];
 const acceptedText = 'the code of a warning or a note, or the id of a difference';
 const describeAcceptable = ({ input }: { input?: unknown }): string =>
   acceptedText + formatSuggestion(findClosestWord(String(input), acceptableCodes));
@@ -258,7 +258,9 @@ export const regionFileSchema = mapping({
     'the limits of each drill',
   ),
   accept: key(
-    valueList(accepted, 'a list of codes', [0, 100]).default([]),
+    valueList(accepted, 'a list of codes', [0, 100])
+      .overwrite((codes) => codes.flatMap(translateAcceptedCode))
+      .default([]),
     'warnings of the preflight that are accepted, and notes that are hidden ([codes](messages.md#warnings-of-the-preflight))',
     'none',
   ),

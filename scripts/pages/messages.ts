@@ -1,64 +1,60 @@
 // Generates docs/messages.md from the registry of codes.
 import { relative } from 'node:path';
+import { pairErrors, preflightErrors, preflightNotes, preflightWarnings, runFailures } from '../../region/messages.ts';
 import {
-  retiredCodes,
-  pairErrors,
-  preflightErrors,
-  preflightNotes,
-  preflightWarnings,
-  runFailures,
-} from '../../region/messages.ts';
-import { messagesPage, owners, type Owner } from '../../cli/codes/catalogues.ts';
-import { documentedMessages, listMessagesOf } from '../../cli/message-list.ts';
-import { formatAnchor, type DocumentedMessage, type MessageReference } from '../../explain/documented-message.ts';
+  catalogues,
+  documentedMessages,
+  messagesPage,
+  type Catalogue,
+  type Owner,
+} from '../../cli/codes/catalogues.ts';
+import { formatAnchor, type DocumentedMessage } from '../../explain/documented-message.ts';
 import { formatTable, replaceRepeatedCells, type Row } from '../markdown-table.ts';
-
-/** Releases have printed the addresses of these codes. */
-const formerAnchors = ['ADOPT_CONFIG', ...retiredCodes].map((code) => `<a id="${code}"></a>`).join('');
 
 type Messages = readonly DocumentedMessage[];
 
 /** Escapes each `<` outside code spans, so that a placeholder does not become an HTML tag. */
 const escapeHtml = (text: string): string => text.replaceAll(/`[^`]*`|</g, (found) => (found === '<' ? '&lt;' : found));
 
-function formatLink(text: string, { page, anchor }: MessageReference): string {
-  return `[${text}](${page === messagesPage ? '' : relative('docs', page)}#${anchor})`;
+function formatCodeLink({ code, page }: DocumentedMessage): string {
+  return `[\`${code}\`](${page === messagesPage ? '' : relative('docs', page)}#${code})`;
 }
-
-const formatCodeLink = (message: MessageReference): string => formatLink(`\`${message.code}\``, message);
 
 function formatRow(message: DocumentedMessage): Row {
-  return [
-    message.page === messagesPage ? formatAnchor(message.code, message.anchor) : formatCodeLink(message),
-    escapeHtml(message.text),
-    escapeHtml(message.remedy),
-    message.see_also.map(formatCodeLink).join(', '),
-  ];
+  const code = message.page === messagesPage ? formatAnchor(message.code) : formatCodeLink(message);
+  return [code, escapeHtml(message.text), escapeHtml(message.remedy)];
 }
 
-const head: Row = ['code', 'text', 'what to do', 'see also'];
+/** Returns a sentence with links to the codes that another section explains; nothing if there are none. */
+function formatShared(codes: readonly string[]): string {
+  const links = documentedMessages.filter(({ code }) => codes.includes(code)).map(formatCodeLink);
+  return links.length === 0 ? '' : `\nExplained in other sections: ${links.join(', ')}.\n`;
+}
+
+const head: Row = ['code', 'text', 'what to do'];
 const formatMessages = (messages: Messages): string => formatTable(head, messages.map(formatRow));
 
-function formatAgentSection(messages: Messages): string {
+function formatAgentSection(messages: Messages, shared: readonly string[]): string {
   // Messages with the same remedy are neighbours, so that the reader sees the row to which they refer.
   const rows = [...Map.groupBy(messages, ({ remedy }) => remedy).values()].flat().map(formatRow);
   return `## Messages of the agent
 
 The log and Pacemaker's exit reason have the code in brackets before the text. Pacemaker cuts an exit reason after 127 bytes.
 
-${formatTable(head, replaceRepeatedCells(rows))}`;
+${formatTable(head, replaceRepeatedCells(rows))}${formatShared(shared)}`;
 }
 
-function formatBootstrapSection(messages: Messages): string {
+function formatBootstrapSection(messages: Messages, shared: readonly string[]): string {
   const formatPart = (texts: object): string =>
-    formatMessages(messages.filter(({ code }) => Object.hasOwn(texts, code)));
+    formatMessages(messages.filter(({ code }) => Object.hasOwn(texts, code))) +
+    formatShared(shared.filter((code) => Object.hasOwn(texts, code)));
   return `## Messages of cfha bootstrap
 
 The preflight prints all its messages about all nodes at once, before it changes anything. A message about one node starts with the node’s name.
 
 ### Errors of the preflight
 
-${formerAnchors}cfha bootstrap changes nothing until they are corrected.
+cfha bootstrap changes nothing until they are corrected.
 
 ${formatPart(preflightErrors)}
 ### Warnings of the preflight
@@ -79,10 +75,10 @@ ${formatPart(runFailures)}
 ${formatPart(pairErrors)}`;
 }
 
-type Section = (messages: Messages) => string;
+type Section = (messages: Messages, shared: readonly string[]) => string;
 
 function createSection(heading: string, introduction: string): Section {
-  return (messages) => `## ${heading}\n\n${introduction}\n\n${formatMessages(messages)}`;
+  return (messages, shared) => `## ${heading}\n\n${introduction}\n\n${formatMessages(messages)}${formatShared(shared)}`;
 }
 
 const sections: Readonly<Record<Owner, Section>> = {
@@ -118,11 +114,12 @@ const sections: Readonly<Record<Owner, Section>> = {
   ),
 };
 
-function formatSharedCodes(): string {
-  const rows = [...Map.groupBy(documentedMessages, ({ code }) => code)]
-    .filter(([, messages]) => messages.length > 1)
-    .map(([code, messages]) => [`\`${code}\``, messages.map((one) => formatLink(one.program, one)).join(', ')]);
-  return formatTable(['code', 'reported by'], rows);
+function formatSection(owner: Owner): string {
+  const { program, shared = [] }: Catalogue = catalogues[owner];
+  return sections[owner](
+    documentedMessages.filter((message) => message.program === program),
+    shared,
+  );
 }
 
 export function formatMessagesPage(): string {
@@ -130,10 +127,8 @@ export function formatMessagesPage(): string {
 
 # Messages
 
-\`cfha explain CODE\` prints every meaning of a code. "See also" names other codes for the same fault.
-In a remedy, replace each word in capitals, such as NODE, by your own name or value.
-The meaning of these codes depends on the program that reports them:
+A code means the same fault in every command, and \`cfha explain CODE\` prints its entry. For a code of an earlier release, it
+names the present one. In a remedy, replace each word in capitals, such as NODE, by your own name or value.
 
-${formatSharedCodes()}
-${owners.map((owner) => sections[owner](listMessagesOf(owner))).join('\n')}`;
+${(Object.keys(catalogues) as Owner[]).map(formatSection).join('\n')}`;
 }

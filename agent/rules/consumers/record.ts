@@ -88,9 +88,7 @@ export function recordConsumerSlots(
       ...(loss.length === 0 ? deletePeerRecords(context) : []),
     ]),
   ];
-  return lost.length === 0
-    ? { steps }
-    : { steps, because: { code: 'LOGICAL_SLOTS_LOST', names: formatSlotNames(lost) } };
+  return lost.length === 0 ? { steps } : { steps, because: { code: 'CHANGES_MISSED', names: formatSlotNames(lost) } };
 }
 
 /**

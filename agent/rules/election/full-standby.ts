@@ -54,7 +54,7 @@ function mayEndSessions(context: RuleArguments): boolean {
 }
 
 const awaitSession = waitOrFail((snapshot) => ({
-  code: 'UNANSWERED',
+  code: 'SERVER_SILENT',
   state: 'full',
   message: describeServerFailure(snapshot),
 }));

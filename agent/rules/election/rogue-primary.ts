@@ -24,7 +24,7 @@ const rogueLockCause = 'PGSQL.lock records a promotion outside the cluster';
  */
 export function findRogueReason(answer: ServerStatus, context: RuleArguments): Reason | undefined {
   const why = describeRogueCause(answer, context);
-  return why === undefined ? undefined : { code: 'ROGUE_PRIMARY', why };
+  return why === undefined ? undefined : { code: 'PROMOTED_BY_HAND', why };
 }
 
 function describeRogueCause(answer: ServerStatus, context: RuleArguments): string | undefined {
@@ -56,7 +56,7 @@ function describeUnrecordedPromotion(answer: ServerStatus, context: RuleArgument
  */
 export function findNoQuorumReason({ snapshot, call }: RuleArguments): Reason | undefined {
   return isProbeWithoutQuorum(snapshot.cluster, call)
-    ? { code: 'ROGUE_PRIMARY', why: 'without quorum this node might have missed a later promotion of another node' }
+    ? { code: 'PROMOTED_BY_HAND', why: 'without quorum this node might have missed a later promotion of another node' }
     : undefined;
 }
 
@@ -71,7 +71,9 @@ export function findSuccessorReason({ senders }: ServerStatus, context: RuleArgu
   const winner = listPeers(call).find(
     (peer) => findNode(snapshot, peer)?.online === true && isPeerElected(peer, context),
   );
-  return winner === undefined ? undefined : { code: 'ROGUE_PRIMARY', why: `${winner} has been elected in its place` };
+  return winner === undefined
+    ? undefined
+    : { code: 'PROMOTED_BY_HAND', why: `${winner} has been elected in its place` };
 }
 
 /**
@@ -90,7 +92,7 @@ function isPromotionUnfinished({ snapshot, call }: RuleArguments): boolean {
  */
 export function findRogueReasonInCib(context: RuleArguments): Reason | undefined {
   const why = context.snapshot.rogueLock === true ? rogueLockCause : describeRogueCauseInCib(context);
-  return why === undefined ? undefined : { code: 'ROGUE_PRIMARY', why };
+  return why === undefined ? undefined : { code: 'PROMOTED_BY_HAND', why };
 }
 
 function describeRogueCauseInCib(context: RuleArguments): string | undefined {

@@ -240,3 +240,10 @@ export function recordMissingPromotion(answer: ServerStatus, context: RuleArgume
     ? setOwnAttribute(context.snapshot, context.call, { key: 'timeline', value: formatTimelineId(answer) })
     : [];
 }
+
+export const timelineUnrecorded: Reason = {
+  code: 'ATTRIBUTE_NOT_WRITTEN',
+  attribute: 'the timeline of this primary',
+  message:
+    'until a monitor records it, no standby is marked as up to date, so none can be promoted. If this repeats, look for crm_attribute in pacemaker.log',
+};

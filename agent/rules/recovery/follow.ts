@@ -168,7 +168,8 @@ function concludeRecovery(action: string, context: RuleArguments): Decision | un
 function reportEndedServer({ snapshot: { order, cause = '' } }: RuleArguments): Decision | undefined {
   if (order === undefined) return undefined;
   return exitAfter('generic', order.to === 'start' ? [{ do: 'report ended server' }] : [], {
-    code: 'SERVER_ENDED',
+    code: 'SERVER_FAILED',
+    at: 'run',
     cause,
   });
 }

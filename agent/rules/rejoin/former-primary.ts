@@ -70,5 +70,9 @@ function isolateRogue(steps: readonly Step[], context: RuleArguments): Decision 
 }
 
 function buildLockedStartReason(evidence: DivergenceEvidence, call: AgentCall): Reason {
-  return { code: 'LOCKED', file: `${call.parameters.tmpdir}/PGSQL.lock`, because: describeEvidence(evidence) };
+  return {
+    code: 'FORMER_PRIMARY_LOCKED',
+    file: `${call.parameters.tmpdir}/PGSQL.lock`,
+    because: describeEvidence(evidence),
+  };
 }

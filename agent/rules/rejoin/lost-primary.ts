@@ -50,7 +50,9 @@ export function awaitPrimaryAnswer(because: Reason, context: RuleArguments): Dec
   if (snapshot.isJob === true) return isTimeUp(context) ? undefined : lookAgainAfter(watchPrimaryStep);
   if (snapshot.background !== true || !isPrimaryLost(context)) return undefined;
   const stopped = setOwnAttribute(snapshot, call, { key: 'status', value: 'STOP' });
-  return exitAfter('success', [...stopped, ...banBeforeStart(context), { do: 'start rejoin' }], { code: 'REJOINING' });
+  return exitAfter('success', [...stopped, ...banBeforeStart(context), { do: 'start rejoin' }], {
+    code: 'NODE_REJOINING',
+  });
 }
 
 /** Returns true if this action must end soon, because Pacemaker waits for it before it recovers the primary. */

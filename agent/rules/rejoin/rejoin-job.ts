@@ -57,7 +57,7 @@ function awaitRejoinJob(snapshot: Snapshot, call: AgentCall): Decision {
   const waitMs = Math.min(maxJobWaitMs, call.timeoutMs / 3);
   return snapshot.nowMs - calculateActionStartMs(snapshot, call) < waitMs && !delaysPrimaryRecovery({ snapshot, call })
     ? lookAgainAfter(watchPrimaryStep)
-    : exitAfter('success', banThisNode({ snapshot, call }), { code: 'REJOINING' });
+    : exitAfter('success', banThisNode({ snapshot, call }), { code: 'NODE_REJOINING' });
 }
 
 /** Returns a rule for start: `awaitRejoinJob` while the background job runs, `rule` otherwise. */

@@ -321,7 +321,7 @@ function cloneNode(
   const again = refuseRepeatedBackup({ snapshot, call });
   if (again !== undefined) return again;
   const source = getBaseBackupFacts(snapshot);
-  const because: Reason = { code: 'CLONE_REFUSED', why, because: findBackupSourceObstacle(source) ?? '' };
+  const because: Reason = { code: 'CLONE_IMPOSSIBLE', why, because: findBackupSourceObstacle(source) ?? '' };
   if ('unknown' in source) return awaitPrimaryAnswer(because, { snapshot, call }) ?? exit('generic', because);
   if (findBackupSourceObstacle(source) !== undefined) return exit('generic', because);
   return {

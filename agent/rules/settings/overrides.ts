@@ -162,7 +162,12 @@ export function findStartRefusal({ snapshot, call }: RuleArguments): StartRefusa
  */
 function refuseOverridingSyncNames(snapshot: Snapshot, call: AgentCall): StartRefusal | undefined {
   const found = findOverridingSyncNames(snapshot, call);
-  return found === undefined ? undefined : { exit: 'configured', because: { code: 'SYNC_NAMES_PLACED', ...found } };
+  return found === undefined ? undefined : { exit: 'configured', because: buildSyncNamesReason(found) };
+}
+
+export function buildSyncNamesReason({ place, names }: Readonly<{ place: string; names: string }>): Reason {
+  const effect = `It is "${names}". Then cfha cleanup. If the server runs: alter system reset synchronous_standby_names`;
+  return { code: 'SETTINGS_OVERRULED', place, settings: 'synchronous_standby_names', effect };
 }
 
 /** Returns a synchronous_standby_names that overrides the agent's, and its place; undefined if there is none. */
@@ -207,9 +212,13 @@ function refuseOtherDataDirectory(
 /** Refuses a start that would need a password on the command line, because every user can read command lines. */
 function refuseVisiblePassword(known: KnownSettings, call: AgentCall): StartRefusal | undefined {
   const found = findOverridingSettings(known, call).find(showsPassword);
-  return found === undefined
-    ? undefined
-    : { exit: 'installed', because: { code: 'CONNINFO_OUTRANKED', place: found.instead } };
+  if (found === undefined) return undefined;
+  const effect =
+    'Or use passfile; then cfha cleanup. A password in primary_conninfo_opt must not go on the command line: the start is refused';
+  return {
+    exit: 'installed',
+    because: { code: 'SETTINGS_OVERRULED', place: found.instead, settings: 'primary_conninfo', effect },
+  };
 }
 
 /**

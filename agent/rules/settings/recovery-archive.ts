@@ -55,7 +55,7 @@ export function restartWithoutArchive(
 }
 
 const awaitServerReady = waitOrFail((s) => ({
-  code: 'UNANSWERED',
+  code: 'SERVER_SILENT',
   state: s.postmaster?.status ?? 'not ready',
   message: describeServerFailure(s),
 }));

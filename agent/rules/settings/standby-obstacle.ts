@@ -11,37 +11,45 @@ import { readAllowedRejoinMethods } from '../rejoin/rejoin.ts';
 import { isRecordedDisconnected } from './read-condition.ts';
 import { getKnownSettings, findOverridingSettings, buildSettingOverrides, findStartRefusal } from './overrides.ts';
 
+type HinderedReason = Extract<Reason, { code: 'STANDBY_HINDERED' }>;
+/** The reasons that the attribute `obstacle` records. */
+export type Obstacle = HinderedReason | Extract<Reason, { code: 'AGENT_LOCKED_OUT' | 'CONNECTIONS_FULL' }>;
+
 /** Returns the reason why a running standby cannot be promoted as it is; undefined if none is known. */
-export function findStandbyObstacle({ snapshot, call }: RuleArguments): Reason | undefined {
+export function findStandbyObstacle({ snapshot, call }: RuleArguments): HinderedReason | undefined {
   const paused = getServerStatus(snapshot)?.pausedWith;
   return paused === undefined
     ? findOverrideObstacle({ snapshot, call })
     : buildPausedReplayReason(paused, getKnownSettings(snapshot)?.limits);
 }
 
-function buildPausedReplayReason(here: StandbyLimits, primary: StandbyLimits | undefined): Reason {
+function buildPausedReplayReason(here: StandbyLimits, primary: StandbyLimits | undefined): HinderedReason {
   const below = standbyLimitNames.flatMap((name) =>
     primary !== undefined && here[name] < primary[name]
       ? [`${name} is ${here[name]}, the primary's is ${primary[name]}`]
       : [],
   );
-  return below.length === 0 ? { code: 'REPLAY_PAUSED' } : { code: 'LIMITS_BELOW', settings: below.join('; ') };
+  if (below.length === 0) return { code: 'STANDBY_HINDERED', obstacle: 'REPLAY_PAUSED' };
+  return { code: 'STANDBY_HINDERED', obstacle: 'LIMITS_BELOW', settings: below.join('; ') };
 }
 
 /**
  * Returns a reason if the standby is disconnected, and configured settings override the agent's settings in the running
  * server.
  */
-function findOverrideObstacle({ snapshot, call }: RuleArguments): Reason | undefined {
+function findOverrideObstacle({ snapshot, call }: RuleArguments): HinderedReason | undefined {
   const known = getKnownSettings(snapshot);
   if (known === undefined || !isRecordedDisconnected(snapshot, call)) return undefined;
   const inForce = findOverridingSettings(known, call).filter(({ name }) => known.given?.includes(name) !== true);
   const settings = inForce.map(({ name, instead }) => `${name} in ${instead}`).join(', ');
-  return inForce.length === 0 ? undefined : { code: 'SETTING_OUTRANKS', settings };
+  return inForce.length === 0 ? undefined : { code: 'STANDBY_HINDERED', obstacle: 'SETTING_OUTRANKS', settings };
 }
 
-function formatObstacle(because: Reason): string {
-  return `${because.code}: ${formatReasonText(because)}`;
+/** The agents of the other nodes decide by the first word, so it belongs to the state format, unlike a code. */
+function formatObstacle(because: Obstacle): string {
+  const text = formatReasonText(because);
+  if (because.code === 'STANDBY_HINDERED') return `${because.obstacle}: ${text}`;
+  return `${because.code === 'CONNECTIONS_FULL' ? 'FULL' : 'LOGIN_REFUSED'}: ${text}`;
 }
 
 /** Returns the step that records what prevents a promotion, or that deletes an old record. */
@@ -52,7 +60,7 @@ export function recordStandbyObstacle(context: RuleArguments): readonly Step[] {
 /**
  * Returns the step that writes this node's attribute `obstacle`, from which `cfha status` on every node has the cause.
  */
-export function recordObstacle(because: Reason | undefined, context: RuleArguments): readonly Step[] {
+export function recordObstacle(because: Obstacle | undefined, context: RuleArguments): readonly Step[] {
   return setOwnAttribute(context.snapshot, context.call, {
     key: 'obstacle',
     value: because === undefined ? undefined : formatObstacle(because),
@@ -83,7 +91,7 @@ const minRestartMs = 8000;
 export function restartToRemoveObstacle(first: readonly Step[], context: RuleArguments): Decision | undefined {
   const { snapshot, call } = context;
   const because = findStandbyObstacle(context);
-  if (because === undefined || because.code === 'REPLAY_PAUSED' || !canRestartStandby(context)) return undefined;
+  if (because === undefined || because.obstacle === 'REPLAY_PAUSED' || !canRestartStandby(context)) return undefined;
   if (readAttribute(snapshot, call, { node: call.node, key: 'obstacle' }) === formatObstacle(because)) return undefined;
   const steps = [...first, ...recordStandbyObstacle(context), ...buildStandbyRestartSteps(context)];
   return { ...lookAgainAfter(...steps), because, otherwise: { exit: 'success', because } };

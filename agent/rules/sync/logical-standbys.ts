@@ -87,7 +87,11 @@ type ReleaseResult = { readonly steps: readonly Step[]; readonly because?: Reaso
 export function releaseLogicalWait({ answer, ...context }: PrimaryContext): ReleaseResult {
   const { snapshot, call } = context;
   const foreign = findOverridingLogicalWait(snapshot, call);
-  if (foreign !== undefined) return { steps: [], because: { code: 'LOGICAL_WAIT_PLACED', ...foreign } };
+  if (foreign !== undefined) {
+    const effect = `It is "${foreign.slots}", so subscribers may stop or get ahead of a new primary`;
+    const settings = 'synchronized_standby_slots';
+    return { steps: [], because: { code: 'SETTINGS_OVERRULED', place: foreign.place, settings, effect } };
+  }
   const absent = listAbsentAwaitedPeers(listStreamingPeers(context), context).map((peer) => ({
     slot: buildSlotName(peer, call),
     peer,

@@ -184,7 +184,7 @@ export function takeOverLogicalSlots(answer: ServerStatus | undefined, { snapsho
     ...listPeers(call).flatMap((node) => setAttribute(snapshot, call, { node, key: 'logicalSlots', value: undefined })),
     ...setOwnAttribute(snapshot, call, { key: 'synchronisedSlots', value: undefined }),
   ];
-  return names === '' ? { steps } : { steps, because: { code: 'LOGICAL_SLOTS_LOST', names } };
+  return names === '' ? { steps } : { steps, because: { code: 'CHANGES_MISSED', names } };
 }
 
 /** Returns the first node with an invalid or duplicate slot name, and the reason; undefined if there is none. */

@@ -26,7 +26,7 @@ export function findSetupErrors(region: InspectedRegion): readonly FeedProblem[]
   const foreign = tables.filter(({ name, isOwned }) => touched.has(name) && !isOwned).map(({ name }) => name);
   return [
     ...findPublicationErrors(region),
-    ...unless(foreign.length === 0, 'RIGHTS', `the role ${user} does not own ${formatNames(foreign)}`, useOwner),
+    ...unless(foreign.length === 0, 'FEED_RIGHTS', `the role ${user} does not own ${formatNames(foreign)}`, useOwner),
     ...findPartitionErrors(setup),
     ...findHiddenRows(setup),
   ];
@@ -35,11 +35,16 @@ export function findSetupErrors(region: InspectedRegion): readonly FeedProblem[]
 function findPublicationErrors({ setup, facts, user }: InspectedRegion): readonly FeedProblem[] {
   const present = findPublication(setup, setup.wanted.name);
   if (present === undefined)
-    return unless(facts.may.publish, 'RIGHTS', `the role ${user} is not allowed to create a publication`, useOwner);
+    return unless(
+      facts.may.publish,
+      'FEED_RIGHTS',
+      `the role ${user} is not allowed to create a publication`,
+      useOwner,
+    );
   if (listChangedTables(setup).length === 0) return [];
   const { name, isOwned, isWholesale } = present;
   return [
-    ...unless(isOwned, 'RIGHTS', `the role ${user} does not own the publication ${name}`, useOwner),
+    ...unless(isOwned, 'FEED_RIGHTS', `the role ${user} does not own the publication ${name}`, useOwner),
     ...unless(
       !isWholesale,
       'TABLES',
@@ -53,7 +58,7 @@ function findHiddenRows(setup: FeedSetup): readonly FeedProblem[] {
   const hiding = listWantedTables(setup).filter(({ name, mayHideRows }) => mayHideRows && !isSubscribed(setup, name));
   return unless(
     hiding.length === 0,
-    'RIGHTS',
+    'FEED_RIGHTS',
     `row security may hide rows of ${formatNames(hiding.map(({ name }) => name))} from the role ${setup.reader}, so the copy would lack them`,
     `as a superuser, create or alter the role ${setup.reader} with login replication bypassrls; or exclude the tables`,
   );

@@ -46,7 +46,7 @@ function findTableProblems(region: InspectedRegion): readonly FeedProblem[] {
       !isRangeInRegion(range, number),
   );
   return [
-    ...unless(tables.length > 0, 'NO_TABLES', `the publication ${publication} has no tables`, 'correct exclude_tables'),
+    ...unless(tables.length > 0, 'TABLES', `the publication ${publication} has no tables`, 'correct exclude_tables'),
     ...unless(
       anonymous.length === 0,
       'IDENTITY',

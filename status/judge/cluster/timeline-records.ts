@@ -1,6 +1,6 @@
 // Finds promotion records that contradict the running primary. A promotion record is a node attribute with the timeline
 // and the system identifier of that node's last promotion. A restored backup or a renamed node can leave a
-// contradicting record behind. The agent would stop the primary because of such a record (ROGUE_PRIMARY). The stop
+// contradicting record behind. The agent would stop the primary because of such a record (PROMOTED_BY_HAND). The stop
 // would happen at the next probe, such as after an update or `cfha migrate`.
 import { parseTimelineId } from '../../../agent/rules/election/timeline-record.ts';
 import { writeAttributeArgv } from '../../../lib/pacemaker/attributes.ts';

@@ -10,6 +10,7 @@ import {
 import type { LockoutCause } from '../../../lib/postgres/client/lockout.ts';
 import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
 import { readAgentParameters } from '../../facts/agent-parameters.ts';
+import { parseExitReason } from '../../facts/exit-reason.ts';
 import { act, type Problem } from '../finding.ts';
 import type { Region } from '../region.ts';
 
@@ -53,9 +54,12 @@ export function findLockout(view: View, node: NodeView): Problem | undefined {
   };
 }
 
+/** Returns the cause in the form of the attribute `obstacle`. */
 function readRecord(view: View, node: NodeView): string | undefined {
   if (node.role !== undefined) return getAttribute(view, node, 'obstacle');
-  return node.failures > 0 ? node.reason : undefined;
+  if (node.failures === 0 || node.reason === undefined) return undefined;
+  const { code, words } = parseExitReason(node.reason);
+  return code === 'AGENT_LOCKED_OUT' ? `LOGIN_REFUSED: ${words}` : undefined;
 }
 
 function describeLockout(view: View, node: NodeView): FailoverObjection | undefined {
@@ -65,7 +69,7 @@ function describeLockout(view: View, node: NodeView): FailoverObjection | undefi
       says: 'the agent cannot log in, because all connections are in use',
       todo: `end sessions on ${node.name}, or raise max_connections or the connection limit of ${describeLogin(view, node).role} or its database`,
     };
-  const [, says = '', cause] = /^\[?LOGIN_REFUSED[\]:] ([^(]*\(([^)]*)\).*)$/.exec(record) ?? [];
+  const [, says = '', cause] = /^LOGIN_REFUSED: ([^(]*\(([^)]*)\).*)$/.exec(record) ?? [];
   const remedy = Object.entries(remedies).find(([name]) => name === cause)?.[1];
   return remedy && { says, todo: remedy(describeLogin(view, node)) };
 }

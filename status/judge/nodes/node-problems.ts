@@ -71,7 +71,7 @@ function findServerProblem(view: View, node: NodeView, facts: NodeFacts): readon
 }
 
 /** Codes with which the agent refuses to start a former primary: its data might have WAL that the new primary lacks. */
-const lockedStartCodes: readonly (string | undefined)[] = ['LOCKED', 'DIVERGED', 'FOREIGN_DATA'];
+const lockedStartCodes: readonly (string | undefined)[] = ['FORMER_PRIMARY_LOCKED', 'DIVERGED', 'FOREIGN_DATA'];
 
 function diagnoseStoppedServer(view: View, node: NodeView, facts: NodeFacts): Problem {
   const { name, pendingOperation: what } = node;
@@ -162,7 +162,7 @@ const refusedPromotionCodes: readonly (string | undefined)[] = [
 ];
 
 /** Codes of failures after which the agent rejoins the node automatically. */
-const automaticRejoinCodes: readonly (string | undefined)[] = ['ROGUE_PRIMARY', 'COMPARE_FIRST'];
+const automaticRejoinCodes: readonly (string | undefined)[] = ['PROMOTED_BY_HAND', 'COMPARE_FIRST'];
 
 function findRemedyByReasonCode(name: string, { code, words }: ExitReason): Remedy | undefined {
   if (code === 'COPY_FAILS') return act(`repair the cause on the primary: ${words}; then cfha rejoin ${name} --clone`);

@@ -1,4 +1,4 @@
-// Reads why a standby cannot be promoted, from the node attribute that its agent writes as `CODE: cause`.
+// Reads why a standby cannot be promoted, from the node attribute that its agent writes as `KIND: cause`.
 import { getOwn } from '../../../lib/own-property.ts';
 import { getAttribute, type NodeView, type View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { act, type Problem } from '../finding.ts';

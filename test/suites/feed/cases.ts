@@ -59,7 +59,10 @@ async function mergeRegions(world: World, major: 15 | 17): Promise<readonly stri
   const { feeds } = JSON.parse(status.out) as { feeds: { state: string; tables: object }[] };
   const logs = [global, ...regions].map(readLog).join('\n');
   return [
-    ...unless(refused.code === 2 && refused.out.includes('LOGIN'), `without the role: ${refused.code} ${refused.out}`),
+    ...unless(
+      refused.code === 2 && refused.out.includes('FEED_LOGIN'),
+      `without the role: ${refused.code} ${refused.out}`,
+    ),
     ...unless(untouched.join('') === '', `a refused init has created ${untouched.join()}`),
     ...unless(created.includes(`copied ${2 * tableCount} of ${2 * tableCount} tables`), created),
     ...different,

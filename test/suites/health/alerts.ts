@@ -23,7 +23,7 @@ type Findings = readonly [db1: HealthCheckResult | undefined, db2: HealthCheckRe
 const inRegion = (more: Partial<RegionRecord> = {}) => ({ record: { at: 0, region: { ...regionRecord, ...more } } });
 const db1 = findingWith(primaryState, inRegion());
 const db2 = findingWith(standbyState, inRegion());
-const absent = { state: undefined, failure: { code: 'ABSENT', says: 'no server answers' } } as const;
+const absent = { state: undefined, failure: { code: 'NOT_RUNNING', says: 'no server answers' } } as const;
 const [slot] = primaryState.slots;
 if (slot === undefined) throw new Error('the primary has a slot');
 

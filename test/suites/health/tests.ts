@@ -63,7 +63,7 @@ const roles: Case<Site> = {
       ...unless(ofTwo === '503 503 200 200 200 404 400', `the standby: ${ofTwo}`),
       ...unless(patroni === '200 200 503 200 200 200, 503 503 200 200 200 200', `Patroni's paths: ${patroni}`),
       ...unless(Math.max(gone, seen) < 1000 + stalledMs(), 'it took longer than a second'),
-      ...unless(reason(absent) === 'ABSENT' && absent.status === 503, JSON.stringify(absent)),
+      ...unless(reason(absent) === 'NOT_RUNNING' && absent.status === 503, JSON.stringify(absent)),
     ];
   },
 };
@@ -104,7 +104,7 @@ const frozen: Case<Site> = {
       );
       problems.push(
         ...unless(
-          all.every((each) => each.status === 503 && reason(each) === 'HUNG'),
+          all.every((each) => each.status === 503 && reason(each) === 'SERVER_SILENT'),
           `${what}: ${JSON.stringify(all)}`,
         ),
         // The endpoint itself takes at most 700 ms; the rest is the machine's.
@@ -136,9 +136,9 @@ const lagging: Case<Site> = {
     await untilAnswer(two, '/standby?lag=1GB', 503);
     const alone = await probe(two, '/standby?lag=1GB');
     return [
-      ...unless(paused === 'LAGGING,LAGGING', `paused: ${paused}`),
+      ...unless(paused === 'STANDBY_LAGGING,STANDBY_LAGGING', `paused: ${paused}`),
       ...unless(without.status === 200, `without a limit: ${JSON.stringify(without)}`),
-      ...unless(reason(alone) === 'LAG_UNKNOWN', `alone: ${JSON.stringify(alone)}`),
+      ...unless(reason(alone) === 'STANDBY_DISCONNECTED', `alone: ${JSON.stringify(alone)}`),
     ];
   },
 };
@@ -176,7 +176,7 @@ const taken: Case<Site> = {
         `with a session: ${JSON.stringify(kept)}`,
       ),
       ...unless(
-        sessionless.status === 503 && reason(sessionless) === 'FULL',
+        sessionless.status === 503 && reason(sessionless) === 'CONNECTIONS_FULL',
         `without one: ${JSON.stringify(sessionless)}`,
       ),
     ];
@@ -215,7 +215,7 @@ const unwritable: Case<Site> = {
     await sql(one.instance, `select pg_cancel_backend(pid) from pg_stat_activity where wait_event = 'SyncRep'`);
     await waiting;
     return [
-      ...unless(reason(readOnly) === 'READ_ONLY', JSON.stringify(readOnly)),
+      ...unless(reason(readOnly) === 'PRIMARY_READ_ONLY', JSON.stringify(readOnly)),
       ...unless(
         all.every(({ status }) => status === 200),
         JSON.stringify(all.find(({ status }) => status !== 200)),
@@ -266,8 +266,10 @@ const cheap: Case<Site> = {
       `select pg_wal_lsn_diff('${after.lsn}', '${before.lsn}')::int as bytes`,
     );
     const commits = after.commits - before.commits;
-    // The endpoint gives the server 700 ms. HUNG is the right answer if the machine has stalled that long.
-    const bad = answers.filter((each) => each.status !== 200 && !(reason(each) === 'HUNG' && stalledMs() > 700));
+    // The endpoint gives the server 700 ms. SERVER_SILENT is the right answer if the machine has stalled that long.
+    const bad = answers.filter(
+      (each) => each.status !== 200 && !(reason(each) === 'SERVER_SILENT' && stalledMs() > 700),
+    );
     const bytes = difference?.bytes ?? Infinity;
     console.log(
       `       ${answers.length} probes in ${took.toFixed(1)} s: ${commits} transactions, ${bytes} bytes of WAL, ${(ticksAfter - ticks) * 10} ms CPU of ended processes`,

@@ -117,7 +117,7 @@ async function restoreConnection(world: World): Promise<void> {
   await saveSubscription(feed.global, feed.region);
   assert.match((await runFeed(feed, 'status')).out, /lacks sslmode, .*keepalives/);
   chmodSync(ca, 0); // cfha, as root, can still read it; the global server cannot
-  await expectExit(runFeed(feed, 'init', '--yes'), 2, 'error LOGIN');
+  await expectExit(runFeed(feed, 'init', '--yes'), 2, 'error FEED_LOGIN');
   chmodSync(ca, 0o644);
   await mustFeed(feed, 'init', '--yes');
   assert.match(await readValue(feed.global, 'select subconninfo from pg_subscription'), /verify-full.*keepalives/);

@@ -38,7 +38,7 @@ describe('the explanation', () => {
 
   it('of an old primary behind its lock quotes the lock', () => {
     const { cells, promotable } = explainState({ ...aSnapshotOfEachState.stopped, lock: true }, aCall());
-    expect(cells.start).toMatch(/exit generic: \[LOCKED\] former primary: .* The lock is .*PGSQL.lock$/);
+    expect(cells.start).toMatch(/exit generic: \[FORMER_PRIMARY_LOCKED\] former primary: .* The lock is .*PGSQL.lock$/);
     expect(promotable.because).toContain('PGSQL.lock prevents the start of the server');
   });
 

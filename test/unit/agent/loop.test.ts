@@ -264,7 +264,7 @@ describe('what must never happen', () => {
     const end = await runAction('start', aCall({ node_list: 'db1 db9' }), new PretendRegion(aSnapshot()));
     expect(end).toMatchObject({
       exit: 'configured',
-      because: { code: 'NODES_UNKNOWN', unknown: 'db9', cluster: 'db1 db2' },
+      because: { code: 'NODE_LIST_WRONG', problem: 'node_list names db9, but the nodes of the cluster are: db1 db2' },
     });
   });
 
@@ -277,7 +277,7 @@ describe('what must never happen', () => {
     const { region, exit } = await play('start', aCall(), aSnapshot({ lock: true }));
     expect(exit).toBe('generic');
     expect(region.story).not.toContain('start server');
-    expect(region.reasons.map((reason) => reason.code)).toEqual(['LOCKED']);
+    expect(region.reasons.map((reason) => reason.code)).toEqual(['FORMER_PRIMARY_LOCKED']);
   });
 
   it('a primary whose connections are all taken is neither failed nor demoted', async () => {
@@ -326,7 +326,7 @@ describe('what must never happen', () => {
   });
 
   it('a server that ends soon after its start is reported with the reason from its log', async () => {
-    const died = { code: 'SERVER_DIED', message: 'it ended', log: 'out of memory' } as const;
+    const died = { code: 'SERVER_FAILED', at: 'start', cause: 'out of memory' } as const;
     const region = new PretendRegion(aSnapshot());
     const act = ({ do: what }: Step) => Promise.resolve(what === 'report ended server' ? died : undefined);
     expect(
@@ -340,7 +340,7 @@ describe('what must never happen', () => {
   it('a hung server is waited for only until the deadline', async () => {
     const { exit, region } = await play('monitor', aCall(), aSnapshotOfEachState.hung);
     expect(exit).toBe('generic');
-    expect(region.reasons.at(-1)).toMatchObject({ code: 'UNANSWERED', state: 'hung' });
+    expect(region.reasons.at(-1)).toMatchObject({ code: 'SERVER_SILENT', state: 'hung' });
   });
 });
 

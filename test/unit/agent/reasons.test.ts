@@ -1,9 +1,11 @@
 import { describe, expect, it } from '@jest/globals';
+import { describeJobFailure } from '../../../agent/records/rejoin-job.ts';
 import { formatActionResult } from '../../../agent/stderr-summary.ts';
 import { formatExitReason, maxExitReasonBytes, formatReason, type Reason } from '../../../agent/reasons.ts';
 
 type Code = Reason['code'];
-type Details<C extends Code> = Omit<Extract<Reason, { code: C }>, 'code'>;
+type WithoutCode<R> = R extends Reason ? Omit<R, 'code'> : never;
+type Details<C extends Code> = WithoutCode<Extract<Reason, { code: C }>>;
 
 /** As long as names and paths are in practice: paths of 60 bytes, names of hosts with their domain. */
 const path = '/srv/postgresql/clusters/vmdb-production/15/main/data/pg_wal';
@@ -23,50 +25,37 @@ const samples: { readonly [C in Code]: Sample<C> } = {
   PARAMETERS_WRONG: [{ problems: `monitor_interval="x" is not a number; ${long}` }, 'monitor_interval'],
   NO_SUCH_USER: [{ user }, user],
   NOT_ALLOWED: [{ user }, user],
-  PASSWORD_WITHOUT_USER: [{}, 'monitor_user'],
-  PROGRAM_MISSING: [{ parameter: 'pgctl', file: path }, path],
+  SOFTWARE_MISSING: [{ parameter: 'pgctl', file: path }, path],
   CONFIG_MISSING: [{ file: path }, path],
-  SOCKETDIR_REQUIRED: [{ file: path }, 'socketdir'],
   DATA_NOT_WRITABLE: [{ directory: path, user }, path],
   VERSION_UNSUPPORTED: [{ found: '9.6.24' }, '9.6.24', '13 or later'],
   VERSION_UNKNOWN: [{ major: 99 }, 'PostgreSQL 99'],
-  MASTER_IP_REQUIRED: [{}, 'master_ip'],
   NOT_PROMOTABLE_CLONE: [{ mode: 'async' }, 'promotable clone'],
-  PROMOTABLE_SLAVE: [{}, 'rep_mode=slave'],
-  REP_MODE_UNKNOWN: [{ mode: 'asynchronous' }, 'asynchronous'],
-  EXTERNAL_NEEDS_SYNC: [{}, 'external_standby_node_list', 'rep_mode=sync'],
-  EXTERNAL_NO_QUORUM: [{}, 'external_standby_node_list', 'synchronous_standbys'],
-  NODE_LIST_REQUIRED: [{}, 'node_list'],
-  NODE_NOT_LISTED: [{ node, list: nodes }, node, 'node_list'],
-  NODES_UNKNOWN: [{ unknown: node, list: nodes, cluster: nodes }, node],
   PASSFILE_UNUSABLE: [{ file: path, user }, path, `owner ${user} and mode 0600`],
-  SLOT_NAME_WRONG: [{ name: 'Slot-Name' }, 'Slot-Name'],
   TMPDIR_TAKEN: [{ tmpdir: path, owner: resource, file: path }, path],
-  SLOT_NAMES_WRONG: [{ name: 'x'.repeat(63), node, why: long }, 'replication_slot_name', node],
   DIRECTORY_NOT_MADE: [{ directory: path, cause: long }, path],
-  UNANSWERED: [{ state: 'refuses', message: long }, 'refuses', 'could not receive'],
-  LOGIN_REFUSED: [{ user, cause: 'pg_hba.conf', message: long }, user, '(pg_hba.conf)'],
+  SERVER_SILENT: [{ state: 'refuses', message: long }, 'refuses', 'could not receive'],
+  AGENT_LOCKED_OUT: [{ user, cause: 'pg_hba.conf', message: long }, user, '(pg_hba.conf)'],
   OS_ERROR: [{ message: `the file system is read-only (EROFS, open ${path})` }, 'read-only', path],
-  FULL: [{ role: 'primary' }, 'raise max_connections'],
+  CONNECTIONS_FULL: [{ role: 'primary' }, 'raise max_connections'],
   RUNS_AS_PRIMARY: [{}, 'runs as a primary', 'Stop it'],
-  ROGUE_PRIMARY: [{ why: `${node} is the primary` }, `${node} is the primary`],
+  PROMOTED_BY_HAND: [{ why: `${node} is the primary` }, `${node} is the primary`],
   ISOLATED: [{}, 'cfha status'],
   COMPARE_FIRST: [{}, 'compared with the new primary'],
   GIVEN_UP_RUNS: [{ peer: 'db2' }, 'pcs node standby db2'],
-  TIMELINE_UNRECORDED: [{}, 'timeline of this primary'],
-  TAKEOVER_UNRECORDED: [{}, 'score', 'could not be written'],
-  SYNC_NAMES_SET: [{ names: nodes }, 'remove synchronous_standby_names'],
-  SYNC_NAMES_PLACED: [{ names: nodes, place }, place, 'delete'],
   SETTINGS_UNREADABLE: [{ message: `${path} is not a regular file` }, path, 'is not a regular file'],
   OTHER_DATA_DIRECTORY: [{ found: path, place, pgdata: path }, place, 'delete'],
-  CONNINFO_OUTRANKED: [{ place }, place, 'delete'],
-  SETTINGS_OVERRULED: [{ settings: `restore_command: ${place}` }, 'remove restore_command', path],
+  SETTINGS_OVERRULED: [{ place, settings: 'primary_conninfo', effect: long }, place, 'delete'],
+  STANDBY_HINDERED: [{ obstacle: 'REPLAY_PAUSED' }, 'select pg_wal_replay_resume()'],
+  NODE_LIST_WRONG: [
+    { problem: `this node, "${node}" in Pacemaker, is missing from node_list`, list: nodes },
+    node,
+    'node_list',
+  ],
+  SERVER_FAILED: [{ at: 'start', cause: long }, 'could not receive'],
   SESSIONS_ENDED: [{ count: 12 }, '12 sessions'],
   SUMMARIZER_PAUSED: [{ why: 'it has failed' }, 'it has failed'],
-  REPLAY_PAUSED: [{}, 'select pg_wal_replay_resume()'],
-  LIMITS_BELOW: [{ settings: `max_connections is 50, the primary's is 100` }, 'max_connections is 50'],
-  SETTING_OUTRANKS: [{ settings: `primary_conninfo in ${place}` }, 'remove primary_conninfo', path],
-  LOCKED: [{ file: path, because: long }, 'could not receive'],
+  FORMER_PRIMARY_LOCKED: [{ file: path, because: long }, 'could not receive'],
   UNLOCKED: [{ evidence: long }, 'the lock of a former primary'],
   DIVERGED: [
     { only: '512 bytes exist only on this node', bytes: '512', fork: lsn, end: lsn, primary: 'timeline 5' },
@@ -79,27 +68,24 @@ const samples: { readonly [C in Code]: Sample<C> } = {
   ],
   REWIND_UNFINISHED: [{ folder: '7301234567890123456-00000004-2F-30E83C0' }, 'clone this node', 'rejoin=rewind'],
   REJOIN_FAILED: [{ step: 'preserve diverged WAL', message: long }, 'preserve diverged WAL', 'could not receive'],
-  REJOINING: [{}, 'cfha status'],
+  NODE_REJOINING: [{}, 'cfha status'],
   CLONING: [{ why: long }, 'could not receive'],
   COPY_FAILS: [{ primary: other, node, count: 2, words: long }, other, `cfha rejoin ${node} --clone`],
   WAL_PRESERVED: [{ commits: '12', file: path }, '12'],
   REJOIN_NOTE: [{ what: `${path} remains` }, path],
-  CLONE_REFUSED: [{ why: long, because: `${path} is no directory` }, path],
+  CLONE_IMPOSSIBLE: [{ why: long, because: `${path} is no directory` }, path],
   DATA_MISSING: [{ directory: path, what: 'empty' }, path, 'cfha rejoin NODE --clone'],
   WAL_GONE: [{ message: long }, 'cfha rejoin NODE --clone', 'could not receive'],
   CANNOT_FOLLOW: [{ why: long }, 'could not receive'],
   FOREIGN_DATA: [{ local: system, primary: system }, system, 'make a base backup'],
-  DEMOTE_TO_UNKNOWN: [{ value: 'standbye' }, 'standbye'],
   NOT_RUNNING: [{ action: 'promote' }, 'cannot promote'],
   MONITOR_SQL_FAILED: [{ message: long }, 'monitor_sql'],
   SYNC_NAMES_UNREAD: [{ file: path, config: path }, path, 'must include rep_mode.conf'],
   MONITOR_BLIND: [{ user: 'monitoring' }, 'grant pg_monitor to monitoring'],
   CLUSTER_UNREADABLE: [{ message: long }, 'could not receive'],
   LOGICAL_SLOTS_DROPPED: [{ names: 'replicator_one, replicator_two', why: long }, 'replicator_one'],
-  LOGICAL_SLOTS_UNSUPPORTED: [{ needs: 'PostgreSQL 17 or later, not 15' }, 'logical_slots=synchronised', 'not 15'],
-  LOGICAL_SLOTS_LOST: [{ names: 'region_1_subscription' }, 'lacks logical slots', 'region_1_subscription'],
+  CHANGES_MISSED: [{ names: 'region_1_subscription' }, 'lacks logical slots', 'region_1_subscription'],
   LOGICAL_WAIT: [{ peer: node, why: `${node} is lost and not fenced yet` }, 'logical replication waits', node],
-  LOGICAL_WAIT_PLACED: [{ slots: 'cfha_db2', place }, place, 'delete'],
   NO_LSN: [{}, 'position in the WAL'],
   READER: [{}, 'not promotable: this node is a reader'],
   OUT_OF_DATE: [{ dataStatus: 'DISCONNECT' }, 'DISCONNECT'],
@@ -127,27 +113,42 @@ const samples: { readonly [C in Code]: Sample<C> } = {
   VOTERS_MISSING: [{ nodes }, `start one of ${node}`],
   NEWER_THAN_PROMOTED: [{ mine: lsn, other: lsn, node }, node],
   STEP_FAILED: [{ step: 'start server', message: long }, 'start server', 'could not receive'],
-  SERVER_DIED: [{ message: 'pg_ctl: could not start server', log: long }, 'could not receive'],
-  SERVER_ENDED: [{ cause: long }, 'could not receive'],
   RECOVERING: [{ purpose: 'promotion' }, 'cfha status'],
   RECOVERY_STALLED: [{ cause: long, phase: 'replaying WAL' }, 'could not receive'],
   RECOVERY_TOO_LONG: [{}, 'a standby can take over'],
   RECOVERY_REPEATS: [{ cause: long }, 'could not receive'],
   PEER_RECOVERING: [{ node }, node],
   TABLESPACE_MISSING: [{ directory: path, user }, `install -d -o ${user} -m 700 ${path}`],
-  FOREIGN_HISTORY: [{ what: 'pg_wal/00000003.history: it left' }, 'archive', 'cfha cleanup', 'pg_wal/00000003.history'],
-  HISTORY_ASIDE: [{ what: long }, '.history.foreign'],
+  FOREIGN_HISTORY: [
+    { what: 'pg_wal/00000003.history: it left', hasStarted: false },
+    'archive',
+    'cfha cleanup',
+    'pg_wal/00000003.history',
+  ],
   DEADLINE: [{ step: 'stop server, after SIGKILL', seconds: 60 }, 'stop server'],
   NO_PROGRESS: [{ steps: 'set attribute, start server' }, 'set attribute'],
   STOP_ESCALATED: [{ how: 'immediate', seconds: 60 }, 'immediate'],
   STOP_RELEASED: [{ who: `receiver ${node}` }, 'the fast shutdown'],
   ATTRIBUTE_NOT_WRITTEN: [{ attribute: `${resource}-data-status`, message: long }, `${resource}-data-status`],
-  UNKNOWN_ACTION: [{ action: 'restart' }, 'restart'],
-  USAGE: [{}, 'cfpgsql'],
+  USAGE: [{ problem: 'unknown action "restart"' }, 'restart', 'cfpgsql'],
   BUG: [{ message: long }, 'could not receive'],
 };
 
-const all = Object.entries(samples) as [Code, readonly [object, ...string[]]][];
+/** The other forms of the messages that have several. */
+const forms: readonly { [C in Code]: readonly [C, Sample<C>] }[Code][] = [
+  [
+    'STANDBY_HINDERED',
+    [{ obstacle: 'LIMITS_BELOW', settings: `max_connections is 50, the primary's is 100` }, 'max_connections is 50'],
+  ],
+  [
+    'STANDBY_HINDERED',
+    [{ obstacle: 'SETTING_OUTRANKS', settings: `primary_conninfo in ${place}` }, 'remove primary_conninfo', path],
+  ],
+  ['SERVER_FAILED', [{ at: 'run', cause: long }, 'could not receive']],
+  ['FOREIGN_HISTORY', [{ what: long, hasStarted: true }, '.history.foreign']],
+];
+
+const all = [...Object.entries(samples), ...forms] as [Code, readonly [object, ...string[]]][];
 
 describe('an exit reason', () => {
   it.each(all)('%s has the code, the object and what to do in what Pacemaker keeps', (code, [details, ...needed]) => {
@@ -170,9 +171,11 @@ describe('an exit reason', () => {
   it('that is cut has its whole text in the line before, and one that fits stands alone', () => {
     const cut = formatActionResult({
       exit: 'generic',
-      because: { code: 'SERVER_DIED', message: 'm', log: 'x'.repeat(200) },
+      because: { code: 'SERVER_FAILED', at: 'start', cause: `${'x'.repeat(200)} (m)` },
     });
-    expect(cut).toMatch(/^ERROR: \[SERVER_DIED\] .*x{200} \(m\)\nocf-exit-reason:\[SERVER_DIED\] .* cfha explain\n$/);
+    expect(cut).toMatch(
+      /^ERROR: \[SERVER_FAILED\] .*x{200} \(m\)\nocf-exit-reason:\[SERVER_FAILED\] .* cfha explain\n$/,
+    );
     expect(formatActionResult({ exit: 'generic', because: { code: 'NO_LSN' } })).toMatch(
       /^ocf-exit-reason:\[NO_LSN\] .*\n$/,
     );
@@ -180,4 +183,12 @@ describe('an exit reason', () => {
       /^INFO: .*x{200}\n$/,
     );
   });
+});
+
+it('a rejoin that has failed under a retired code keeps its cause', () => {
+  const recorded = JSON.parse('{ "code": "SERVER_DIED", "message": "exit code 1", "log": "no space" }') as Reason;
+  expect(formatReason(describeJobFailure('postgresql', recorded))).toMatch(
+    /^\[REJOIN_FAILED\] .*SERVER_FAILED: exit code 1: no space/,
+  );
+  expect(describeJobFailure('postgresql', { code: 'NO_LSN' })).toEqual({ code: 'NO_LSN' });
 });

@@ -1,5 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import { readParameters } from '../../../agent/invocation.ts';
+import { formatExitReason } from '../../../agent/reasons.ts';
 import { validateAction, type NodeFacts } from '../../../agent/rules/validate.ts';
 import { aCall } from './pretend-region.ts';
 
@@ -18,18 +19,35 @@ const good: NodeFacts = {
 const probe = { OCF_RESKEY_CRM_meta_interval: '0' };
 const clone = { OCF_RESKEY_CRM_meta_promotable: 'false' };
 
-const rows: readonly (readonly [string, Parameters<typeof aCall>, Partial<NodeFacts>, string, string])[] = [
+type Row = readonly [
+  name: string,
+  call: Parameters<typeof aCall>,
+  machine: Partial<NodeFacts>,
+  exit: string,
+  code: string,
+  says?: string,
+];
+
+const rows: readonly Row[] = [
   ['no such user', [], { user: undefined }, 'installed', 'NO_SUCH_USER'],
-  ['a password without a user', [{ monitor_password: 'x' }], {}, 'configured', 'PASSWORD_WITHOUT_USER'],
-  ['no pg_ctl', [], { isProgram: (file) => !file.endsWith('pg_ctl') }, 'installed', 'PROGRAM_MISSING'],
-  ['no psql', [], { isProgram: (file) => !file.endsWith('psql') }, 'installed', 'PROGRAM_MISSING'],
+  [
+    'a password without a user',
+    [{ monitor_password: 'x' }],
+    {},
+    'configured',
+    'PARAMETERS_WRONG',
+    'monitor_password is set',
+  ],
+  ['no pg_ctl', [], { isProgram: (file) => !file.endsWith('pg_ctl') }, 'installed', 'SOFTWARE_MISSING'],
+  ['no psql', [], { isProgram: (file) => !file.endsWith('psql') }, 'installed', 'SOFTWARE_MISSING'],
   ['no configuration file', [], { configText: undefined }, 'installed', 'CONFIG_MISSING'],
   [
     'sockets configured, socketdir not',
     [],
     { configText: " unix_socket_directories = '/x'\n" },
     'configured',
-    'SOCKETDIR_REQUIRED',
+    'PARAMETERS_WRONG',
+    'socketdir must be set',
   ],
   ['a data directory of another user', [], { dataWritable: false }, 'permission', 'DATA_NOT_WRITABLE'],
   ['PostgreSQL 12', [], { dataVersion: '12\n' }, 'installed', 'VERSION_UNSUPPORTED'],
@@ -47,31 +65,62 @@ const rows: readonly (readonly [string, Parameters<typeof aCall>, Partial<NodeFa
     [{ logical_slots: 'synchronised', replication_slot_name: 'ha' }],
     {},
     'configured',
-    'LOGICAL_SLOTS_UNSUPPORTED',
+    'PARAMETERS_WRONG',
+    'logical_slots=synchronised needs',
   ],
   [
     'synchronised slots without a physical one',
     [{ logical_slots: 'synchronised' }],
     { dataVersion: '17\n' },
     'configured',
-    'LOGICAL_SLOTS_UNSUPPORTED',
+    'PARAMETERS_WRONG',
+    'logical_slots=synchronised needs',
   ],
   ['a data directory that pg_ctl cannot quote', [{ pgdata: '/srv/"a"' }], {}, 'configured', 'PARAMETERS_WRONG'],
-  ['no master_ip', [{ master_ip: '' }], {}, 'configured', 'MASTER_IP_REQUIRED'],
+  ['no master_ip', [{ master_ip: '' }], {}, 'configured', 'PARAMETERS_WRONG', 'master_ip must be set'],
   ['no promotable clone', [{}, clone], {}, 'configured', 'NOT_PROMOTABLE_CLONE'],
-  ['an unknown mode', [{ rep_mode: 'both' }], {}, 'configured', 'REP_MODE_UNKNOWN'],
-  ['slave in a promotable clone', [{ rep_mode: 'slave' }], {}, 'configured', 'PROMOTABLE_SLAVE'],
-  ['external standbys without sync', [{ external_standby_node_list: 'dr1' }], {}, 'configured', 'EXTERNAL_NEEDS_SYNC'],
+  ['an unknown mode', [{ rep_mode: 'both' }], {}, 'configured', 'PARAMETERS_WRONG', 'rep_mode="both"'],
+  [
+    'slave in a promotable clone',
+    [{ rep_mode: 'slave' }],
+    {},
+    'configured',
+    'PARAMETERS_WRONG',
+    'rep_mode=slave cannot',
+  ],
+  [
+    'external standbys without sync',
+    [{ external_standby_node_list: 'dr1' }],
+    {},
+    'configured',
+    'PARAMETERS_WRONG',
+    'needs rep_mode=sync',
+  ],
   [
     'external standbys in a quorum',
     [{ external_standby_node_list: 'dr1', rep_mode: 'sync', synchronous_standbys: '1' }],
     {},
     'configured',
-    'EXTERNAL_NO_QUORUM',
+    'PARAMETERS_WRONG',
+    'with synchronous_standbys',
   ],
-  ['an unknown end of a demotion', [{ demote_to: 'nowhere' }], {}, 'configured', 'DEMOTE_TO_UNKNOWN'],
-  ['no node_list', [{ node_list: ' ' }], {}, 'configured', 'NODE_LIST_REQUIRED'],
-  ['a node_list without this node', [{ node_list: '10.77.0.11 10.77.0.12' }], {}, 'configured', 'NODE_NOT_LISTED'],
+  [
+    'an unknown end of a demotion',
+    [{ demote_to: 'nowhere' }],
+    {},
+    'configured',
+    'PARAMETERS_WRONG',
+    'demote_to="nowhere"',
+  ],
+  ['no node_list', [{ node_list: ' ' }], {}, 'configured', 'NODE_LIST_WRONG', 'must name all nodes'],
+  [
+    'a node_list without this node',
+    [{ node_list: '10.77.0.11 10.77.0.12' }],
+    {},
+    'configured',
+    'NODE_LIST_WRONG',
+    'is missing from node_list',
+  ],
   [
     'a password file that others can read',
     [{ passfile: '/x' }],
@@ -79,27 +128,37 @@ const rows: readonly (readonly [string, Parameters<typeof aCall>, Partial<NodeFa
     'installed',
     'PASSFILE_UNUSABLE',
   ],
-  ['a slot name in upper case', [{ replication_slot_name: 'HA' }], {}, 'configured', 'SLOT_NAME_WRONG'],
+  [
+    'a slot name in upper case',
+    [{ replication_slot_name: 'HA' }],
+    {},
+    'configured',
+    'PARAMETERS_WRONG',
+    'only lower-case',
+  ],
   [
     'a slot name that is too long for a node',
     [{ replication_slot_name: 'a'.repeat(60) }],
     {},
     'configured',
-    'SLOT_NAMES_WRONG',
+    'PARAMETERS_WRONG',
+    'no valid slot',
   ],
   [
     'a node whose name makes no slot',
     [{ replication_slot_name: 's', node_list: 'db1 db~2' }],
     {},
     'configured',
-    'SLOT_NAMES_WRONG',
+    'PARAMETERS_WRONG',
+    'no valid slot',
   ],
   [
     'two nodes with one slot',
     [{ replication_slot_name: 's', node_list: 'db1 db-2 db.2' }],
     {},
     'configured',
-    'SLOT_NAMES_WRONG',
+    'PARAMETERS_WRONG',
+    'no valid slot',
   ],
   [
     'the tmpdir of another resource',
@@ -112,8 +171,10 @@ const rows: readonly (readonly [string, Parameters<typeof aCall>, Partial<NodeFa
 ];
 
 describe('validation', () => {
-  it.each(rows)('start with %s', (...[, call, machine, exit, code]) => {
-    expect(validateAction('start', aCall(...call), { ...good, ...machine })).toMatchObject({ exit, reason: { code } });
+  it.each(rows)('start with %s', (...[, call, machine, exit, code, says = '']) => {
+    const failure = validateAction('start', aCall(...call), { ...good, ...machine });
+    expect(failure).toMatchObject({ exit, reason: { code } });
+    expect(failure && formatExitReason(failure.reason)).toContain(says);
   });
 
   it('lets a running server in the tmpdir of another resource continue', () => {

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { documentedMessages } from '../../../cli/message-list.ts';
+import { documentedMessages } from '../../../cli/codes/catalogues.ts';
 import { productSources } from '../product-sources.ts';
 import { leadsSomewhere, listLinks, pages, read } from './manual.ts';
 

@@ -2,7 +2,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { documentedMessages } from '../../../cli/message-list.ts';
+import { documentedMessages } from '../../../cli/codes/catalogues.ts';
 import { alerts } from '../../../serve/metrics/alerts.ts';
 import { root } from '../../harness/checkout.ts';
 import { productFolders } from '../../../scripts/folders.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import { pairCheckFaults, regionCheckFaults } from '../../../cli/codes/check-faults.ts';
-import { documentedMessages } from '../../../cli/message-list.ts';
+import { documentedMessages } from '../../../cli/codes/catalogues.ts';
 import { explainCode, formatPlainText } from '../../../explain/documented-message.ts';
 import { pairChecks } from '../../../verify/sites/checks.ts';
 import { staticChecks } from '../../../verify/static/checks.ts';
@@ -17,23 +17,22 @@ function explain(word: string, json = false): { code: number | undefined; out: s
 
 describe('cfha explain CODE', () => {
   it('prints the text of a message, what to do and its runbook', () => {
-    expect(explain('LOCKED')).toEqual({
+    expect(explain('FORMER_PRIMARY_LOCKED')).toEqual({
       code: 0,
       err: '',
-      out: `LOCKED, a message of the agent
+      out: `FORMER_PRIMARY_LOCKED
 
-Text:        former primary: <because>. The start is refused: the agent cannot prove that the current primary has all WAL of this node. The lock is <file>
-What to do:  See A former primary does not start (docs/troubleshoot/operations.md#a-former-primary-does-not-start).
-Runbook:     docs/messages.md#LOCKED
-See also:    FORMER_PRIMARY_LOCKED (cfha status), LOCK (cfha verify)
+Text:        the node was the primary, and the agent cannot prove that the current primary has all its WAL
+What to do:  Run cfha unlock NODE, which shows the WAL that would be lost. See A former primary does not start (docs/troubleshoot/operations.md#a-former-primary-does-not-start).
+Runbook:     docs/messages.md#FORMER_PRIMARY_LOCKED
 `,
     });
-    expect(explain('[LOCKED]')).toEqual(explain('LOCKED'));
+    expect(explain('[FORMER_PRIMARY_LOCKED]')).toEqual(explain('FORMER_PRIMARY_LOCKED'));
   });
 
   it('prints the messages of bootstrap and of the checks, too', () => {
     expect(explain('UNREACHABLE').out).toContain('ssh failed: <because>');
-    expect(explain('NEEDRESTART').out).toMatch(/a message of cfha verify\n\nText: +needrestart may restart /);
+    expect(explain('NEEDRESTART').out).toMatch(/^NEEDRESTART\n\nText: +needrestart may restart /);
   });
 
   it('has a sentence for the fault of each check: cli/codes/check-faults.ts', () => {
@@ -45,30 +44,29 @@ See also:    FORMER_PRIMARY_LOCKED (cfha status), LOCK (cfha verify)
     expect(documentedMessages.filter(({ remedy }) => /[ =;]…/.test(remedy))).toEqual([]);
   });
 
-  it.each([
-    ['PRIMARY', ['cfha verify', 'the health endpoint']],
-    ['SLOT_LOST', ['cfha status', 'cfha feed init']],
-    ['CLOCKS', ['cfha verify', 'cfha sites verify']],
-    ['PREPARED_OLD', ['cfha maintain-tables']],
-  ])('prints every meaning of %s', (code, programs) => {
-    expect(explain(code).out.match(/(?<=, a message of ).*/g)).toEqual(programs);
+  it.each(['SLOT_LOST', 'VERSION_UNKNOWN', 'PREPARED_OLD'])('has one entry for %s', (code) => {
+    expect(explain(code).out.match(/^Runbook: .*/gm)).toEqual([`Runbook:     docs/messages.md#${code}`]);
   });
 
-  it('gives each meaning its own runbook and related codes', () => {
-    const [ofStatus, ofBootstrap] = explain('FENCING_FAILED').out.split('a message of cfha bootstrap');
-    expect(ofStatus).toContain('docs/messages.md#FENCING_FAILED\n\n');
-    expect(ofBootstrap).toContain('docs/messages.md#FENCING_FAILED-bootstrap\nSee also:    FENCE_DEVICE_FAILED');
+  it('names and explains the code that has replaced a retired one', () => {
+    const { out } = explain('FORMER_PRIMARY_LOCKED');
+    expect(explain('LOCKED')).toEqual({ code: 0, err: '', out: `LOCKED is now FORMER_PRIMARY_LOCKED.\n\n${out}` });
+    expect(JSON.parse(explain('FULL', true).out)).toMatchObject({ messages: [{ code: 'CONNECTIONS_FULL' }] });
   });
 
   it('prints JSON', () => {
-    expect(JSON.parse(explain('LOCKED', true).out)).toMatchObject({
-      code: 'LOCKED',
-      messages: [{ program: 'the agent', page: 'docs/messages.md' }],
+    expect(JSON.parse(explain('FORMER_PRIMARY_LOCKED', true).out)).toMatchObject({
+      code: 'FORMER_PRIMARY_LOCKED',
+      messages: [{ program: 'cfha status', page: 'docs/messages.md' }],
     });
   });
 
   it('names the nearest code for a misspelt one', () => {
-    expect(explain('LOKED')).toMatchObject({ code: 2, out: '', err: expect.stringContaining('cfha explain LOCKED') });
+    expect(explain('DIVERGD')).toMatchObject({
+      code: 2,
+      out: '',
+      err: expect.stringContaining('cfha explain DIVERGED'),
+    });
   });
 
   it.each(['postgresql', 'locked', 'PG', 'DB', 'PGSQL', 'VMDB-PRODUCTION'])(

@@ -16,16 +16,16 @@ describe('the checks before a feed is created', () => {
   it('find nothing in a region that fits', () => expect(codes(aCandidate(), aGlobal)).toEqual([]));
 
   it.each([
-    ['WAL_LEVEL', aCandidate({ facts: { walLevel: 'replica' } })],
+    ['SETTING_TOO_LOW', aCandidate({ facts: { walLevel: 'replica' } })],
     ['NOT_PRIMARY', aCandidate({ facts: { inRecovery: true } })],
-    ['SLOTS', aCandidate({ facts: { freeSlots: 1 } })],
-    ['SLOTS', aCandidate({ facts: { freeSenders: 1 } })],
+    ['SETTING_TOO_LOW', aCandidate({ facts: { freeSlots: 1 } })],
+    ['SETTING_TOO_LOW', aCandidate({ facts: { freeSenders: 1 } })],
     ['SLOT_TAKEN', aCandidate({ facts: { slots: [slot] } })],
-    ['LOGIN', aCandidate({ facts: { may: { publish: true, createLogin: false } } })],
-    ['LOGIN', aCandidate({ hasPassword: false })],
-    ['LOGIN', aCandidate({ merge: { loginFailure: 'no pg_hba.conf entry' } })],
-    ['RIGHTS', aCandidate({ tables: [{ ...vms, isOwned: false }] })],
-    ['NO_TABLES', aCandidate({ tables: [] })],
+    ['FEED_LOGIN', aCandidate({ facts: { may: { publish: true, createLogin: false } } })],
+    ['FEED_LOGIN', aCandidate({ hasPassword: false })],
+    ['FEED_LOGIN', aCandidate({ merge: { loginFailure: 'no pg_hba.conf entry' } })],
+    ['FEED_RIGHTS', aCandidate({ tables: [{ ...vms, isOwned: false }] })],
+    ['TABLES', aCandidate({ tables: [] })],
     ['IDENTITY', aCandidate({ tables: [keyless] })],
     ['IDS', aCandidate({ facts: { ids: { vms: [5n, 10_000_000_000_200n] } } })],
     ['SCHEMA', aCandidate({ tables: [{ ...vms, columns: { ...vms.columns, cpu: 'integer' } }] })],
@@ -34,16 +34,16 @@ describe('the checks before a feed is created', () => {
   ])('report the error %s', (code, candidate) => expect(codes(candidate, aGlobal)).toEqual([`error ${code}`]));
 
   it.each([
-    ['FAILOVER', aCandidate(), anOlderGlobal],
-    ['ADDRESS', aCandidate({ links: { wanted: aLink, present: { ...aLink, address: 'db1' } } }), aGlobal],
-    ['TLS', aCandidate({ links: { wanted: aLink, present: { ...aLink, isVerified: false } } }), aGlobal],
+    ['FEED_FAILOVER', aCandidate(), anOlderGlobal],
+    ['FEED_ADDRESS', aCandidate({ links: { wanted: aLink, present: { ...aLink, address: 'db1' } } }), aGlobal],
+    ['FEED_TLS', aCandidate({ links: { wanted: aLink, present: { ...aLink, isVerified: false } } }), aGlobal],
   ])('report the warning %s', (code, candidate, global) =>
     expect(codes(candidate, global)).toEqual([`warning ${code}`]),
   );
 
   it('report all problems at once', () =>
     expect(codes(aCandidate({ facts: { walLevel: 'replica' }, tables: [keyless] }), aGlobal)).toEqual([
-      'error WAL_LEVEL',
+      'error SETTING_TOO_LOW',
       'error IDENTITY',
     ]));
 
@@ -56,13 +56,13 @@ describe('the checks before a feed is created', () => {
   it('report row filters and failovers that need a newer PostgreSQL', () =>
     expect(codes(aCandidate({ filters: { vms: 'name is null' }, facts: { version: 140000 } }), aGlobal)).toEqual([
       'error ROW_FILTER',
-      'warning FAILOVER',
+      'warning FEED_FAILOVER',
     ]));
 
   it('warn of a region whose disk a lost global database can fill, and of unique values', () => {
     const global = { ...aGlobal, uniqueWithoutId: { vms: ['vms_name_key'] } };
     expect(codes(aCandidate({ facts: { walLimitBytes: undefined } }), global)).toEqual([
-      'warning WAL_LIMIT',
+      'warning SLOTS_UNLIMITED',
       'warning UNIQUE',
     ]);
   });
@@ -74,9 +74,9 @@ describe('the checks before a feed is created', () => {
     );
     expect(found.map(({ level, code }) => `${level} ${code}`)).toEqual([
       'error NOT_PRIMARY',
-      'error RIGHTS',
-      'error WORKERS',
-      'warning STANDBYS',
+      'error FEED_RIGHTS',
+      'error SETTING_TOO_LOW',
+      'warning FEED_STANDBYS',
     ]);
   });
 });
@@ -93,6 +93,6 @@ describe('an existing subscription', () => {
 
   it('is reported if it is disabled, as after an interrupted change', () => {
     const global = { ...aGlobal, subscriptions: [{ ...aSubscription, isEnabled: false }] };
-    expect(codes(aCandidate({ facts: { slots: [slot] } }), global)).toEqual(['error PAUSED']);
+    expect(codes(aCandidate({ facts: { slots: [slot] } }), global)).toEqual(['error FEED_PAUSED']);
   });
 });

@@ -165,3 +165,12 @@ it('tells of a standby that has failed and streams again, unless a failover does
   ]);
   expect(listCauses(failed('db1'), of('promoted', 11, 'db2'), of('streaming', 15))).toEqual([]);
 });
+
+it('reads a saved message of the agent under the code of today', () => {
+  const text = 'postgresql_start_0[7] error output [ ocf-exit-reason:[LOCKED] former primary: unknown ]';
+  const events = parseLoggedEvents([{ atMs: 1, node: 'db1', program: 'pacemaker-execd', text }], {
+    resource: 'postgresql',
+    vip: undefined,
+  });
+  expect(findHistoryEntries(events)).toMatchObject([{ kind: 'refusal', code: 'FORMER_PRIMARY_LOCKED' }]);
+});

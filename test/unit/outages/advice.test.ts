@@ -10,7 +10,7 @@ it.each([
   ['wait: the start on db2 advances. Besides: cfha cleanup db3', ['db1 cfha cleanup db3']],
   ['alter system reset all; select 1, on db2', ['db2 alter system reset all', 'db2 select 1']],
   ['power the node on if it is off, then: pcs cluster start db3', ['db3 power on', 'db1 pcs cluster start db3']],
-  ['repair it (cfha explain FULL); then cfha cleanup db2', ['db1 cfha cleanup db2']],
+  ['repair it (cfha explain CONNECTIONS_FULL); then cfha cleanup db2', ['db1 cfha cleanup db2']],
   ['repair the cause; then in the database shop: analyze public.t, on db2', ['db2 analyze public.t']],
   ['systemctl start cfha-watcher, on db2', ['db2 systemctl start cfha-watcher']],
   ['on db2: select pg_wal_replay_resume()', ['db2 select pg_wal_replay_resume()']],

@@ -11,7 +11,7 @@ import { aView, play, standby, withNode } from './pretend-view.ts';
 
 const region = aView({ parameters: { rep_mode: 'async' } });
 const stopped = standby('db2', { role: undefined, attributes: {} });
-const failed = { ...stopped, failures: Infinity, failedAt: 200, reason: '[SERVER_DIED] no huge pages' };
+const failed = { ...stopped, failures: Infinity, failedAt: 200, reason: '[SERVER_FAILED] no huge pages' };
 const failedEarlier = withNode(region, { ...failed, failedAt: 100 });
 const rejoin = rejoinNode({ name: 'db2', way: 'clone' });
 

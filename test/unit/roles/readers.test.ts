@@ -136,8 +136,8 @@ describe('the region in a CIB', () => {
     expect(view.nodes[1]).toMatchObject({ failures: Infinity, standby: true, reason: undefined });
     const failed = recorded
       .replaceAll('rc-code="0"', 'rc-code="1"')
-      .replaceAll('exit-reason=""', 'exit-reason="[LOCKED] locked"');
-    expect(parseRegionView(answer(failed), 'postgresql').nodes[1]?.reason).toBe('[LOCKED] locked');
+      .replaceAll('exit-reason=""', 'exit-reason="[FORMER_PRIMARY_LOCKED] locked"');
+    expect(parseRegionView(answer(failed), 'postgresql').nodes[1]?.reason).toBe('[FORMER_PRIMARY_LOCKED] locked');
   });
 
   it('is refused when it is something else, with the resources there are', async () => {

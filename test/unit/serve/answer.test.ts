@@ -11,7 +11,7 @@ const question = (url: string): HealthRequest => {
   if ('status' in read) throw new Error(`${url}: ${read.status}`);
   return read;
 };
-const hung = { code: 'HUNG', says: 'the session has not answered for 0.8 s' } as const;
+const hung = { code: 'SERVER_SILENT', says: 'the session has not answered for 0.8 s' } as const;
 const recordOn = (node: string, maintenance: boolean) => ({ at: 0, region: { ...regionRecord, node, maintenance } });
 
 describe('the answer', () => {
@@ -29,21 +29,21 @@ describe('the answer', () => {
       of: 'a standby',
       found: findingWith(standbyState),
       status: 503,
-      body: { reason: 'STANDBY', role: 'replica', writable: false },
+      body: { reason: 'OTHER_ROLE', role: 'replica', writable: false },
     },
     {
       url: '/primary',
       of: 'a primary that may not write',
       found: findingWith({ ...primaryState, mayWrite: false }),
       status: 503,
-      body: { reason: 'READ_ONLY', writable: false },
+      body: { reason: 'PRIMARY_READ_ONLY', writable: false },
     },
     {
       url: '/primary',
       of: 'a primary that has not written',
       found: findingWith(primaryState, { written: false }),
       status: 503,
-      body: { reason: 'NOT_WRITTEN' },
+      body: { reason: 'COMMIT_FAILS' },
     },
     {
       url: '/primary',
@@ -57,7 +57,7 @@ describe('the answer', () => {
       of: 'a primary that hangs in a write',
       found: findingWith(primaryState, { written: false, failure: hung }),
       status: 503,
-      body: { reason: 'HUNG', writable: false },
+      body: { reason: 'SERVER_SILENT', writable: false },
     },
     {
       url: '/primary',
@@ -90,9 +90,9 @@ describe('the answer', () => {
     {
       url: '/health',
       of: 'no server',
-      found: findingWith(undefined, { failure: { code: 'ABSENT', says: 'no' } }),
+      found: findingWith(undefined, { failure: { code: 'NOT_RUNNING', says: 'no' } }),
       status: 503,
-      body: { reason: 'ABSENT', role: 'unknown' },
+      body: { reason: 'NOT_RUNNING', role: 'unknown' },
     },
     {
       url: '/health',
@@ -102,28 +102,28 @@ describe('the answer', () => {
       body: { gate: 'closed' },
     },
     { url: '/standby', of: 'a standby', found: findingWith(standbyState), status: 200, body: { ok: true } },
-    { url: '/standby', of: 'a primary', found: findingWith(primaryState), status: 503, body: { reason: 'PRIMARY' } },
+    { url: '/standby', of: 'a primary', found: findingWith(primaryState), status: 503, body: { reason: 'OTHER_ROLE' } },
     { url: '/standby?lag=2048', of: 'a standby', found: findingWith(standbyState), status: 200, body: { ok: true } },
     {
       url: '/standby?lag=2047',
       of: 'a standby',
       found: findingWith(standbyState),
       status: 503,
-      body: { reason: 'LAGGING', says: 'the standby is 2048 bytes behind, more than 2047' },
+      body: { reason: 'STANDBY_LAGGING', says: 'the standby is 2048 bytes behind, more than 2047' },
     },
     {
       url: '/standby?lag=3s',
       of: 'a standby',
       found: findingWith(standbyState),
       status: 503,
-      body: { reason: 'LAGGING', says: 'the standby is 3.5 seconds behind, more than 3' },
+      body: { reason: 'STANDBY_LAGGING', says: 'the standby is 3.5 seconds behind, more than 3' },
     },
     {
       url: '/standby?lag=1GB',
       of: 'a standby that does not stream',
       found: findingWith({ ...standbyState, lagBytes: undefined }),
       status: 503,
-      body: { reason: 'LAG_UNKNOWN' },
+      body: { reason: 'STANDBY_DISCONNECTED' },
     },
     { url: '/read-only', of: 'a primary', found: findingWith(primaryState), status: 200, body: { ok: true } },
     {
@@ -131,7 +131,7 @@ describe('the answer', () => {
       of: 'a standby',
       found: findingWith(standbyState),
       status: 503,
-      body: { reason: 'LAGGING' },
+      body: { reason: 'STANDBY_LAGGING' },
     },
     {
       url: '/read-only',
@@ -152,7 +152,7 @@ describe('the answer', () => {
       of: 'a standby',
       found: findingWith(standbyState),
       status: 503,
-      body: { reason: 'LAGGING' },
+      body: { reason: 'STANDBY_LAGGING' },
     },
     {
       url: '/readiness?lag=100&mode=write',
@@ -166,33 +166,33 @@ describe('the answer', () => {
       of: 'a standby that does not stream',
       found: findingWith({ ...standbyState, lagBytes: undefined }),
       status: 503,
-      body: { reason: 'NOT_STREAMING' },
+      body: { reason: 'STANDBY_DISCONNECTED' },
     },
     {
       url: '/replica?tag_zone=a',
       of: 'a standby',
       found: findingWith(standbyState),
       status: 503,
-      body: { reason: 'NO_TAGS' },
+      body: { reason: 'BAD_REQUEST' },
     },
     {
       url: '/standby-leader',
       of: 'a standby',
       found: findingWith(standbyState),
       status: 503,
-      body: { reason: 'STANDBY' },
+      body: { reason: 'OTHER_ROLE' },
     },
     {
       url: '/liveness',
       of: 'no server',
-      found: findingWith(undefined, { failure: { code: 'ABSENT', says: 'no' } }),
+      found: findingWith(undefined, { failure: { code: 'NOT_RUNNING', says: 'no' } }),
       status: 200,
       body: { ok: true },
     },
     {
       url: '/patroni',
       of: 'no server',
-      found: findingWith(undefined, { failure: { code: 'ABSENT', says: 'no' } }),
+      found: findingWith(undefined, { failure: { code: 'NOT_RUNNING', says: 'no' } }),
       status: 200,
       body: { state: 'stopped' },
     },

@@ -56,7 +56,7 @@ const services = {
 const inRegion = (more: Partial<RegionRecord> = {}) => ({ record: { at: 0, region: { ...regionRecord, ...more } } });
 const [db1, db2] = regionRecord.nodes;
 if (db1 === undefined || db2 === undefined) throw new Error('the region has two nodes');
-const absent = { state: undefined, failure: { code: 'ABSENT', says: 'no server answers' } } as const;
+const absent = { state: undefined, failure: { code: 'NOT_RUNNING', says: 'no server answers' } } as const;
 
 /** The services that are not OK in each state. */
 const states: readonly (readonly [name: string, finding: HealthCheckResult, alarms: readonly string[]])[] = [
@@ -130,7 +130,7 @@ it.each([
 });
 
 it('without a record of the cluster, how commits wait for a standby is unknown', () => {
-  expect(ask('/sync', findingWith(standbyState))).toMatchObject({ status: 503, body: { reason: 'SYNC_UNKNOWN' } });
+  expect(ask('/sync', findingWith(standbyState))).toMatchObject({ status: 503, body: { reason: 'CLUSTER_SILENT' } });
 });
 
 it('a standby that has reported no position has an unknown lag, not a lag of 0', () => {

@@ -13,7 +13,7 @@ const state = buildRegionState(aView(), { node: 'db1', local: primaryState, lags
 const region = buildRegionRecord(state);
 const record = { at: 0, region };
 const ofStandby = { at: 0, region: { ...region, node: 'db2' } };
-const dead = { state: undefined, failure: { code: 'ABSENT', says: 'no server answers' } } as const;
+const dead = { state: undefined, failure: { code: 'NOT_RUNNING', says: 'no server answers' } } as const;
 const disconnected = { ...standbyState, lagBytes: undefined, missingBytes: undefined };
 const site = (changes = {}) => ({ siteRecord: { at: 0, site: { ...siteSummary, ...changes } } });
 

@@ -4,7 +4,7 @@ import { clearRecordedFailures } from '../../../roles/cleanup.ts';
 import { judgeRegion } from '../../../status/report/region-status.ts';
 import { readView } from '../roles/confirm-off/region.ts';
 
-const reason = '[PROGRAM_MISSING] pgctl: /usr/bin/pg_ctl is not an executable file';
+const reason = '[SOFTWARE_MISSING] pgctl: /usr/bin/pg_ctl is not an executable file';
 
 type Entry = readonly [id: string, operation: string, call: number, code: number];
 

@@ -128,7 +128,7 @@ describe('cfha status', () => {
       {
         nodes: [
           primary('db1'),
-          aNodeView('db2', { role: undefined, failures: Infinity, reason: '[LOCKED] it was primary' }),
+          aNodeView('db2', { role: undefined, failures: Infinity, reason: '[FORMER_PRIMARY_LOCKED] it was primary' }),
         ],
       },
       3,
@@ -190,7 +190,7 @@ describe('cfha status', () => {
     ['two primaries', { nodes: [primary('db1'), primary('db2')] }, 3, /explain/],
     [
       'a primary that fails',
-      { nodes: [primary('db1', { failing: true, reason: '[UNANSWERED] hung' }), standby('db2')] },
+      { nodes: [primary('db1', { failing: true, reason: '[SERVER_SILENT] hung' }), standby('db2')] },
       4,
       /./,
     ],
@@ -357,10 +357,10 @@ describe('cfha status --json', () => {
 
 describe('what an agent told', () => {
   it.each([
-    ['[LOCKED] words', 'LOCKED', 'words'],
+    ['[LOCKED] words', 'FORMER_PRIMARY_LOCKED', 'words'],
     ['[NEWER_CODE] words', undefined, 'words'],
     ['no code', undefined, 'no code'],
     ['an [array', undefined, 'an [array'],
-    [`[LOCKED] ${'x'.repeat(118)}`, 'LOCKED', `${'x'.repeat(118)}…`],
+    [`[LOCKED] ${'x'.repeat(118)}`, 'FORMER_PRIMARY_LOCKED', `${'x'.repeat(118)}…`],
   ])('%s', (text, code, words) => expect(parseExitReason(text)).toEqual({ code, words }));
 });

@@ -14,7 +14,7 @@ export const instanceChecks: readonly RegionCheck[] = [
     severity: 'warning',
     asks: 'nodes',
     says: 'a base backup can replace the data directory, if the parameter rejoin allows clone',
-    source: 'docs/messages.md, CLONE_REFUSED',
+    source: 'docs/messages.md, CLONE_IMPOSSIBLE',
     judge: ({ nodes, cib }) => {
       const ways = parseRejoinMethods(readParameter(cib.postgres, 'rejoin')) ?? [];
       if (!ways.includes('clone')) return passCheck('rejoin does not allow clone');

@@ -144,7 +144,7 @@ function take(running: Running, turn: Exclude<LoopRequest, { turn: 'report' }>):
 function outcomeOf({ world, node, action, call }: Running, { exit, because }: ActionResult): Outcome {
   if (because !== undefined && exit !== 'success' && exit !== 'promoted') {
     tell(world, node.name, `${action} ends with ${exit}: ${because.code}`);
-    if (action === 'monitor' && !call.probe && ['LOGIN_REFUSED', 'FULL'].includes(because.code))
+    if (action === 'monitor' && !call.probe && ['AGENT_LOCKED_OUT', 'CONNECTIONS_FULL'].includes(because.code))
       broken(world, rules.lockout, `on ${node.name}`);
   }
   return because === undefined ? { exit } : { exit, code: because.code };

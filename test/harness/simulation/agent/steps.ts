@@ -82,7 +82,8 @@ function awaitPromotion({ world, node, ordered, done }: Carried): void {
 }
 
 function startServer(step: NamedStep<'start server'>, { world, node, ordered, done }: Carried): void {
-  const report = (ready: boolean) => done(ready ? undefined : { code: 'SERVER_DIED', message: 'it ended', log: '' });
+  const report = (ready: boolean) =>
+    done(ready ? undefined : { code: 'SERVER_FAILED', at: 'start', cause: 'it ended' });
   const isDone = step.unattended !== true && node.nextRecoveryMs === undefined;
   checkStandbyStart(world, node);
   node.files.included ||= node.files.names !== undefined;

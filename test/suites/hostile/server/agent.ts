@@ -126,7 +126,7 @@ export const cases: readonly Case[] = [
           const isRight =
             ended.exit === exit &&
             ended.ms < timeoutMs &&
-            ended.stderr.includes('[UNANSWERED]') === (exit === 'generic');
+            ended.stderr.includes('[SERVER_SILENT]') === (exit === 'generic');
           expectThat(isRight, `${JSON.stringify(change.with)}: ${JSON.stringify(ended).slice(0, 1500)}`);
         }
       }),

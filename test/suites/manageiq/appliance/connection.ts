@@ -64,7 +64,7 @@ async function refuseWithoutWorker(world: World): Promise<void> {
   ] as const) {
     await stop(feed.global, 'fast');
     await start(feed.global, `max_logical_replication_workers = ${workers}\nmax_worker_processes = ${processes}`);
-    await expectExit(runFeed(feed, 'init', '--yes'), 2, 'WORKERS');
+    await expectExit(runFeed(feed, 'init', '--yes'), 2, 'SETTING_TOO_LOW');
   }
   assert.equal(await readValue(feed.region, 'select count(*) from pg_replication_slots'), '0');
 }

@@ -103,7 +103,7 @@ async function failCloneOfLinkedDatabase(stage: Stage): Promise<void> {
 
 async function refuseCloneOverMount(stage: Stage): Promise<void> {
   const agent = await placeAgent(stage, await diverge(stage, 'mount'), { rejoin: 'clone' });
-  expectStart(await agent.start([]), 'fails', /CLONE_REFUSED.*pg_wal is a mount point/);
+  expectStart(await agent.start([]), 'fails', /CLONE_IMPOSSIBLE.*pg_wal is a mount point/);
 }
 
 /**
@@ -120,9 +120,9 @@ async function cloneAfterObstacles(stage: Stage): Promise<void> {
   );
   const agent = await placeAgent(stage, pair, { rejoin: 'clone', repuser: 'cloner' });
   execFileSync('chown', ['root', late]);
-  expectStart(await agent.start([]), 'fails', /CLONE_REFUSED.*install -d -o postgres/);
+  expectStart(await agent.start([]), 'fails', /CLONE_IMPOSSIBLE.*install -d -o postgres/);
   mountVolume(stage.rig, late, '30m');
-  expectStart(await agent.start([]), 'fails', /CLONE_REFUSED.*bytes are needed in .*late comer/);
+  expectStart(await agent.start([]), 'fails', /CLONE_IMPOSSIBLE.*bytes are needed in .*late comer/);
   execFileSync('mount', ['-o', 'remount,size=64m', late]);
   for (const path of [join(late, 'cfha-copying'), `${former.data}.cfpgsql-copying`]) makeFolder(path);
   writeFileSync(join(late, 'cfha-copying/part'), Buffer.alloc(50 * 2 ** 20));

@@ -32,7 +32,10 @@ export const cases: readonly Case[] = [
     play: () => {
       for (const parameters of refused) {
         const found = validateAction('start', aCall(parameters), machine);
-        expect(found?.reason.code === 'SLOT_NAMES_WRONG', `${JSON.stringify(parameters)}: ${JSON.stringify(found)}`);
+        expect(
+          found?.reason.code === 'PARAMETERS_WRONG' && found.reason.problems.includes('no valid slot'),
+          `${JSON.stringify(parameters)}: ${JSON.stringify(found)}`,
+        );
       }
       const good = validateAction('start', aCall({ replication_slot_name: 's', node_list: 'db1 db-2 db-3' }), machine);
       expect(good === undefined, JSON.stringify(good));

@@ -81,7 +81,7 @@ const pausedWith: ServersCase = {
       "select pg_reload_conf(), pg_terminate_backend(pid) from pg_stat_activity where backend_type = 'walreceiver'",
     );
     // Rounds are counted, not seconds: while n2 cannot stream, the wait after each monitor grows with the load.
-    for (let round = 1; !pair.printed('n2').includes('SETTING_OUTRANKS'); round++) {
+    for (let round = 1; !pair.printed('n2').includes('[STANDBY_HINDERED] remove'); round++) {
       expect(round <= 4, 'no monitor of n2 names the setting');
       await pair.must(8, monitor('n1'));
       await pair.must(0, monitor('n2'));
@@ -105,7 +105,7 @@ export const cases: readonly ServersCase[] = [
     title: 'synchronous_standby_names is left in postgresql.auto.conf',
     auto: "synchronous_standby_names = '*'\n",
     code: 6,
-    names: /auto\.conf line 1: delete that line/,
+    names: /auto\.conf line 1: delete synchronous_standby_names there/,
   }),
   pausedWith,
 ];

@@ -24,7 +24,7 @@ export const cases: readonly FunctionCase[] = [
       expect(measured.code === 4 && measured.write.startsWith('reads only'), `measured here: ${measured.write}`);
       const failing = primary('db1', {
         failing: true,
-        reason: 'the server is alive but hung: timeout expired [UNANSWERED]',
+        reason: 'the server is alive but hung: timeout expired [SERVER_SILENT]',
       });
       const failed = judgeRegion(aView({ nodes: [failing, sync] }), { local: undefined, fencing: undefined, now });
       expect(

@@ -7,7 +7,7 @@ import { aNodeView, aView, play, primary } from '../../../unit/roles/pretend-vie
 import type { FunctionCase } from '../case.ts';
 
 const stopped = (changes: Parameters<typeof aNodeView>[1] = {}) => aNodeView('db2', { role: undefined, ...changes });
-const reason = '[SERVER_DIED] the server did not start: could not bind';
+const reason = '[SERVER_FAILED] the server did not start: could not bind';
 
 function todoFor(changes: Partial<View>): string {
   const view = aView({ nodes: [primary('db1'), stopped()], ...changes });

@@ -32,9 +32,9 @@ function monitor(snapshot: Snapshot, call = aCall()) {
 }
 
 describe.each([
-  ['locked', 'LOGIN_REFUSED'],
-  ['full', 'FULL'],
-] as const)('a %s server', (state, code) => {
+  ['locked', 'AGENT_LOCKED_OUT', 'LOGIN_REFUSED'],
+  ['full', 'CONNECTIONS_FULL', 'FULL'],
+] as const)('a %s server', (state, code, kind) => {
   const beside = (peer: ClusterNode, changes: Partial<Snapshot> = {}) =>
     inRegion(state, [primary('db1'), peer], { syncNames: ['db2'], sendsNoWal: false, ...changes });
 
@@ -48,7 +48,7 @@ describe.each([
     const nodes = [standby('db1'), primary('db2')];
     expect(monitor(inRegion(state, nodes))).toMatchObject({
       then: 'generic',
-      code: 'ROGUE_PRIMARY',
+      code: 'PROMOTED_BY_HAND',
       steps: ['set score of db1 to -INFINITY', 'write PGSQL.lock'],
     });
     expect(monitor(inRegion(state, nodes, { standbySignal: true }))).toMatchObject({
@@ -95,7 +95,7 @@ describe.each([
     ({ values, receives = false, isKeptOut = true, steps }) => {
       const upstream = aNode(
         'db2',
-        { timeline: history, ...(isKeptOut ? { obstacle: `${code}: no` } : {}) },
+        { timeline: history, ...(isKeptOut ? { obstacle: `${kind}: no` } : {}) },
         { role: 'Promoted' },
       );
       const session = { answer: anAnswer({ walReceiver: receives }) };
@@ -131,7 +131,7 @@ it('a probe fails only in a region that this agent has never run, so that a migr
   expect(monitor(inRegion('locked', [primary('db1')]), probe).then).toBe('promoted');
   expect(monitor(inRegion('locked', [aNode('db1', { dataStatus: 'LATEST' })]), probe)).toMatchObject({
     then: 'generic',
-    code: 'LOGIN_REFUSED',
+    code: 'AGENT_LOCKED_OUT',
   });
 });
 

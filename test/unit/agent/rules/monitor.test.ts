@@ -160,7 +160,12 @@ describe('the monitor of a primary in sync mode', () => {
   it('names the place of a setting that outranks the names', () => {
     const settings = { synchronous_standby_names: { value: '*', file: '/auto', line: 3 } };
     const decision = watch({ syncNames: [], configured: { settings, limits: undefined } });
-    expect(decision.otherwise?.because).toEqual({ code: 'SYNC_NAMES_PLACED', names: '*', place: '/auto line 3' });
+    expect(decision.otherwise?.because).toEqual({
+      code: 'SETTINGS_OVERRULED',
+      place: '/auto line 3',
+      settings: 'synchronous_standby_names',
+      effect: expect.stringContaining('"*"'),
+    });
   });
 
   it('does not look again after it has removed the last name', () => {

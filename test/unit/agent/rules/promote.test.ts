@@ -85,7 +85,7 @@ describe('the promotion of a standby', () => {
     expect([...steps.slice(-2), code]).toEqual([
       'stop server (fast for 30 s)',
       'start server with its own max_connections',
-      'LIMITS_BELOW',
+      'STANDBY_HINDERED',
     ]);
     expect(promote({ restart_on_promote: 'true' }, changes).code).toBe('PROMOTING');
   });
@@ -141,7 +141,7 @@ describe('a promoted server', () => {
     expect(finish({}, { dataStatus: 'DISCONNECT' })).toEqual({
       steps: ['set score of db1 to -INFINITY', 'write PGSQL.lock'],
       then: 'generic',
-      code: 'ROGUE_PRIMARY',
+      code: 'PROMOTED_BY_HAND',
     });
   });
 });

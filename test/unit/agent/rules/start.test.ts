@@ -77,7 +77,11 @@ describe('the start of a standby', () => {
 
   it('is refused for a name in node_list that is no node', () => {
     const decision = startStandby(found('stopped'), aCall({ node_list: 'db1 db2 dbx dby' }));
-    const because = { code: 'NODES_UNKNOWN', unknown: 'dbx dby', list: 'db1 db2 dbx dby', cluster: 'db1 db2' };
+    const because = {
+      code: 'NODE_LIST_WRONG',
+      problem: 'node_list names dbx dby, but the nodes of the cluster are: db1 db2',
+      list: 'db1 db2 dbx dby',
+    };
     expect(decision).toEqual({ steps: [], then: 'configured', because });
     expect(summary(startStandby({ ...found('stopped'), cluster: undefined }, aCall())).then).toBe('look again');
   });
@@ -105,15 +109,15 @@ describe('the start of a standby', () => {
     }));
 
   it('is decided by evidence for a former primary, and for the data of a rogue', () => {
-    expect(start({}, { lock: true }).code).toBe('LOCKED');
-    expect(start({}, { walTimeline: 2 }, promoted)).toMatchObject({ code: 'LOCKED' });
+    expect(start({}, { lock: true }).code).toBe('FORMER_PRIMARY_LOCKED');
+    expect(start({}, { walTimeline: 2 }, promoted)).toMatchObject({ code: 'FORMER_PRIMARY_LOCKED' });
     expect(start({}, { walTimeline: 2 }, promoted).steps.slice(0, 2)).toEqual(['make directories', 'write PGSQL.lock']);
   });
 
   it.each([false, true])('follows no primary uncompared after its timeline was given up (lock: %s)', (lock) => {
     const decide = (changes: Partial<Snapshot>, peer?: ClusterNode) =>
       summary(startStandby(found('stopped', { lock, ...changes }, { givenUp: 'yes' }, peer), aCall()));
-    expect(decide({}, promoted).code).toBe('LOCKED');
+    expect(decide({}, promoted).code).toBe('FORMER_PRIMARY_LOCKED');
     expect(decide({ evidence: sameHistory }, promoted).code).toBe('UNLOCKED');
     const alone = decide({ evidence: { verdict: 'no primary', because: 'refused' } });
     expect(alone.code).toBe('ISOLATED');
@@ -161,7 +165,12 @@ describe('a standby that has started', () => {
     expect(finishStandbyStart(found('standby', { session }), aCall())).toEqual({
       steps: [],
       then: 'configured',
-      because: { code: 'SYNC_NAMES_SET', names: '*' },
+      because: {
+        code: 'SETTINGS_OVERRULED',
+        place: 'the configuration',
+        settings: 'synchronous_standby_names',
+        effect: expect.stringContaining('"*"'),
+      },
     });
   });
 

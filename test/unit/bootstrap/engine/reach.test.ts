@@ -23,13 +23,13 @@ describe('a region', () => {
   });
 
   it('without a primary names the failure of the agent first', () => {
-    const exitReasons = [{ node: 'db1', reason: '[SOCKETDIR_REQUIRED] socketdir must be set' }];
+    const exitReasons = [{ node: 'db1', reason: '[PARAMETERS_WRONG] socketdir must be set' }];
     const hosts = Object.entries(whole.facts.hosts).map(([name, { cluster, ...host }]) => {
       const stopped = cluster && { ...cluster, status: { ...cluster.status, nodes: {} }, exitReasons };
       return [name, { ...host, cluster: stopped }] as const;
     });
     const lacks = buildRegionHealthyGoal(context).lacks({ hosts: Object.fromEntries(hosts) });
-    expect(lacks[0]).toBe('db1: the agent has failed: [SOCKETDIR_REQUIRED] socketdir must be set');
+    expect(lacks[0]).toBe('db1: the agent has failed: [PARAMETERS_WRONG] socketdir must be set');
   });
 
   function withFailure(code: string, count: string, at: string): Facts {
@@ -47,9 +47,10 @@ describe('a region', () => {
   }
 
   it.each([
-    [0, 'a new failed start', ['SERVER_DIED', 'INFINITY', '200']],
-    [180, 'an earlier one', ['SERVER_DIED', 'INFINITY', '100']],
-    [180, 'one that may heal', ['LOCKED', 'INFINITY', '200']],
+    [0, 'a new failed start', ['SERVER_FAILED', 'INFINITY', '200']],
+    [180, 'an earlier one', ['SERVER_FAILED', 'INFINITY', '100']],
+    [180, 'one that may heal', ['FORMER_PRIMARY_LOCKED', 'INFINITY', '200']],
+    [180, 'one that may heal, by its retired code', ['LOCKED', 'INFINITY', '200']],
     [180, 'a failed monitor', ['CANNOT_FOLLOW', '1', '200']],
   ] as const)('is awaited for %d s after %s', async (seconds, _, [code, count, at]) => {
     const hosts = new PretendHosts(context);

@@ -71,7 +71,7 @@ it('the saved history has the signs of one year, each once', () => {
   const line = (days: number, text: string) => ({ atMs: days * dayMs, program: 'controld', text });
   const [lost, refusal] = [
     'Node db1 state is now lost',
-    'postgresql_start_0[7] error output [ ERROR: [LOCKED] the lock exists ]',
+    'postgresql_start_0[7] error output [ ERROR: [FORMER_PRIMARY_LOCKED] the lock exists ]',
   ];
   const lines = [
     line(1, lost),

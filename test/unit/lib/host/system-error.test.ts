@@ -20,7 +20,7 @@ it.each([
   ['ENXIO', -6, 'its own words'],
 ])('%s is no defect, in the agent or in a command', (code, errno, cause) => {
   const error = Object.assign(new Error(`${code}: its own words, open`), { code, errno, syscall: 'open', path });
-  const { exit, because = { code: 'USAGE' } } = convertErrorToResult(error);
+  const { exit, because = { code: 'NO_LSN' } } = convertErrorToResult(error);
   expect(formatActionResult({ exit, because })).toMatch(
     new RegExp(`ocf-exit-reason:\\[OS_ERROR\\] .*${cause}.*${path}`),
   );

@@ -7,7 +7,7 @@ import { readLastLoggedFailure, parseLastFailure } from '../../../../lib/pacemak
 const log = 'x'.repeat(200);
 const printed = formatActionResult({
   exit: 'generic',
-  because: { code: 'SERVER_DIED', message: 'stopped waiting', log },
+  because: { code: 'SERVER_FAILED', at: 'start', cause: `${log} (stopped waiting)` },
 });
 
 /** As pacemaker-execd logs each line that an agent writes to stderr. */
@@ -26,7 +26,7 @@ describe("Pacemaker's log", () => {
     expect(printed).toContain('… cfha explain\n');
     const text = `${logged(operation)}\nJan 03 13:46:31.000 db1 pacemaker-controld [2163] (log) \tnotice: Result of start\n`;
     expect(parseLastFailure(text, 'postgresql')).toBe(
-      `Jan 03 13:46:30 start: [SERVER_DIED] the server did not start: ${log} (stopped waiting)`,
+      `Jan 03 13:46:30 start: [SERVER_FAILED] the server did not start: ${log} (stopped waiting)`,
     );
     expect(parseLastFailure(text, 'other')).toBeUndefined();
   });
@@ -44,7 +44,7 @@ describe("Pacemaker's log", () => {
         logged((line) => `postgresql_start_0[1] error output [ ${line} ]`),
       );
       symlinkSync(join(folder, 'log'), join(folder, 'link'));
-      expect(readLastLoggedFailure('postgresql', join(folder, 'log'))).toContain('[SERVER_DIED]');
+      expect(readLastLoggedFailure('postgresql', join(folder, 'log'))).toContain('[SERVER_FAILED]');
       for (const file of [join(folder, 'link'), folder, join(folder, 'none')])
         expect(readLastLoggedFailure('postgresql', file)).toBeUndefined();
     } finally {

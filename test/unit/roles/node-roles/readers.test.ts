@@ -67,5 +67,5 @@ it('keeps load balancers away from a delayed reader', () => {
     { asks: 'role', primary: true, standby: {} },
     { state, failure: undefined, written: false, gateOpen: true },
   );
-  expect(answer).toMatchObject({ status: 503, body: { reason: 'DELAYED' } });
+  expect(answer).toMatchObject({ status: 503, body: { reason: 'OTHER_ROLE' } });
 });

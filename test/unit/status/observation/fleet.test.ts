@@ -12,7 +12,7 @@ import { findingWith, primaryState, standbyState } from '../../serve/states.ts';
 import { formatStatus } from '../../../../status/present/status-text.ts';
 
 const [primary, standby] = [findingWith(primaryState), findingWith(standbyState)];
-const hung = findingWith(undefined, { failure: { code: 'HUNG', says: 'no answer' } });
+const hung = findingWith(undefined, { failure: { code: 'SERVER_SILENT', says: 'no answer' } });
 const answer = (finding: HealthCheckResult, n: number) =>
   nodeStatusSchema.parse(buildNodeStatusBody(finding, `db${n + 1}`));
 

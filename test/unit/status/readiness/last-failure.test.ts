@@ -9,14 +9,14 @@ import { aView, primary, standby } from '../../roles/pretend-view.ts';
 
 const failure = (path: string) =>
   ({
-    code: 'SERVER_DIED',
-    message: 'exit code 1',
-    log: `FATAL:  could not create missing directory "${path}/archive_status": Permission denied`,
+    code: 'SERVER_FAILED',
+    at: 'start',
+    cause: `FATAL:  could not create missing directory "${path}/archive_status": Permission denied (exit code 1)`,
   }) as const;
 
 it.each([
-  ['this failure', 'pg_wal', 'Permission denied (exit code 1) (cfha explain SERVER_DIED)'],
-  ['another failure', 'other', 'Per… cfha explain (cfha explain SERVER_DIED)'],
+  ['this failure', 'pg_wal', 'Permission denied (exit code 1) (cfha explain SERVER_FAILED)'],
+  ['another failure', 'other', 'P… cfha explain (cfha explain SERVER_FAILED)'],
 ])('advises on a truncated exit reason if the log ends with %s', async (_, path, todo) => {
   const reason = formatExitReason(failure('pg_wal'));
   const view = aView({ nodes: [primary('db1'), standby('db2', { role: undefined, failures: 1, reason })] });

@@ -77,7 +77,7 @@ describe.each(['async', 'sync'])('in mode %s', (mode) => {
   ])('%s', (_, env) => {
     it.each(rogues)('reports %s as failed, and writes nothing of another node', async (__, found) => {
       const { end, story } = await watch(seen(found), env, mode);
-      expect(end).toMatchObject({ exit: 'generic', because: { code: 'ROGUE_PRIMARY' } });
+      expect(end).toMatchObject({ exit: 'generic', because: { code: 'PROMOTED_BY_HAND' } });
       expect(story).toEqual(['set score of db1 to -INFINITY', 'write PGSQL.lock']);
     });
 
@@ -128,14 +128,14 @@ describe('a probe takes over a primary', () => {
 it('the promoted instance fails where a later promotion is recorded, whether its node is here or not', async () => {
   const db1 = aNode('db1', { dataStatus: 'LATEST', timeline: timelineOf(2) }, promoted);
   const db2 = aNode('db2', { timeline: timelineOf(7) }, { online: false });
-  expect((await watch(seen({ db1, db2, timeline: 2 }))).end).toMatchObject({ because: { code: 'ROGUE_PRIMARY' } });
+  expect((await watch(seen({ db1, db2, timeline: 2 }))).end).toMatchObject({ because: { code: 'PROMOTED_BY_HAND' } });
 });
 
 it('a probe without quorum takes over no primary, whatever its own copy of the records tells', async () => {
   const db1 = aNode('db1', { dataStatus: 'LATEST', timeline: timelineOf(2) });
   const found = seen({ db1, db2: aNode('db2', { dataStatus: 'STREAMING|SYNC' }, { online: false }), timeline: 2 });
   const blind = { ...found, cluster: { nodes: {}, fencing: true, ...found.cluster, quorate: false } };
-  expect((await watch(blind, probe)).end).toMatchObject({ because: { code: 'ROGUE_PRIMARY' } });
+  expect((await watch(blind, probe)).end).toMatchObject({ because: { code: 'PROMOTED_BY_HAND' } });
   expect((await watch({ ...blind, cluster: { ...blind.cluster, ignoresQuorum: true } }, probe)).end.exit).toBe(
     'promoted',
   );
@@ -145,7 +145,7 @@ it('the lock of an earlier promotion speaks for no server that something else ha
   const db1 = aNode('db1', { dataStatus: 'DISCONNECT', timeline: timelineOf(2) });
   const db2 = aNode('db2', { dataStatus: 'STREAMING|SYNC', promoting: `${timelineOf(2)} db1=LATEST` });
   const { end } = await watch(seen({ db1, db2, timeline: 2, lock: true }), probe);
-  expect(end).toMatchObject({ because: { code: 'ROGUE_PRIMARY' } });
+  expect(end).toMatchObject({ because: { code: 'PROMOTED_BY_HAND' } });
 });
 
 it('in sync mode a probe that takes over a primary records the others as out first', async () => {
@@ -169,13 +169,13 @@ it('in sync mode a probe whose records change nothing says which are missing', a
   const deaf = { look: () => region.look(), act: () => Promise.resolve(undefined), report: () => undefined };
   const call = aCall({ rep_mode: 'sync' }, probe);
   const { exit, because } = await runAction('monitor', call, deaf);
-  expect([exit, because?.code]).toEqual(['promoted', 'TAKEOVER_UNRECORDED']);
+  expect([exit, because?.code]).toEqual(['promoted', 'ATTRIBUTE_NOT_WRITTEN']);
 });
 
 it('of two promoted instances the one of the earlier promotion fails', async () => {
   const db1 = aNode('db1', { dataStatus: 'LATEST', timeline: timelineOf(2) }, promoted);
   const db2 = aNode('db2', { dataStatus: 'LATEST', timeline: timelineOf(3) }, promoted);
-  expect((await watch(seen({ db1, db2, timeline: 2 }))).end).toMatchObject({ because: { code: 'ROGUE_PRIMARY' } });
+  expect((await watch(seen({ db1, db2, timeline: 2 }))).end).toMatchObject({ because: { code: 'PROMOTED_BY_HAND' } });
 });
 
 it('promote does not make a primary of what was promoted by hand', async () => {
@@ -183,7 +183,7 @@ it('promote does not make a primary of what was promoted by hand', async () => {
   const db2 = aNode('db2', { dataStatus: 'LATEST', timeline: timelineOf(1) }, { online: false, expected: 'down' });
   const region = new PretendRegion(seen({ db1, db2, timeline: 2 }));
   const end = await runAction('promote', aCall(), region);
-  expect(end).toMatchObject({ exit: 'generic', because: { code: 'ROGUE_PRIMARY' } });
+  expect(end).toMatchObject({ exit: 'generic', because: { code: 'PROMOTED_BY_HAND' } });
   expect(region.story).toEqual(['set score of db1 to -INFINITY', 'write PGSQL.lock']);
 });
 
@@ -226,7 +226,7 @@ describe('a server without a free connection that runs as a primary', () => {
 
   it('fails beside the primary', async () => {
     const { end } = await watch(full(standby, aNode('db2', { dataStatus: 'LATEST' }, promoted)));
-    expect(end).toMatchObject({ exit: 'generic', because: { code: 'ROGUE_PRIMARY' } });
+    expect(end).toMatchObject({ exit: 'generic', because: { code: 'PROMOTED_BY_HAND' } });
   });
 
   it.each([
@@ -242,7 +242,7 @@ describe('a running primary that the cluster has not promoted', () => {
   const peer = (values = {}) => aNode('db2', values, promoted);
   const why = (db1: ClusterNode, db2: ClusterNode, lock = false) =>
     findRogueReason(aPrimary({ timeline: 2 }), { snapshot: seen({ db1, db2, timeline: 2, lock }), call: aCall() });
-  const rogue = (text: string) => ({ code: 'ROGUE_PRIMARY', why: text });
+  const rogue = (text: string) => ({ code: 'PROMOTED_BY_HAND', why: text });
   const inPromotion = aNode('db1', { dataStatus: 'STREAMING|ASYNC', promoting: 'yes' });
 
   it('is a rogue beside the promoted node, even if its own promotion has started', () =>
@@ -261,7 +261,7 @@ describe('a running primary that the cluster has not promoted', () => {
   it('stays a rogue once its data are locked, even if Pacemaker counts it as promoted', () => {
     const running = seen({ db1: aNode('db1', { dataStatus: 'LATEST' }, promoted), db2: aNode('db2'), timeline: 2 });
     const snapshot = { ...running, lock: true, rogueLock: true };
-    expect(findRogueReason(aPrimary({ timeline: 2 }), { snapshot, call: aCall() })?.code).toBe('ROGUE_PRIMARY');
+    expect(findRogueReason(aPrimary({ timeline: 2 }), { snapshot, call: aCall() })?.code).toBe('PROMOTED_BY_HAND');
   });
 
   it('is not adopted if the cluster has started it as a standby, unless the agent has ordered the promotion', () => {
@@ -300,7 +300,9 @@ describe('a server that does not answer', () => {
       [aNode('db1', { dataStatus: 'LATEST' }), aNode('db2'), probe],
     ],
     ['is a rogue beside the promoted node', 'db2 is the primary', [aNode('db1'), aNode('db2', {}, promoted), probe]],
-  ])('%s', (_, expected, found) => expect(why(...found)).toEqual(expected && { code: 'ROGUE_PRIMARY', why: expected }));
+  ])('%s', (_, expected, found) =>
+    expect(why(...found)).toEqual(expected && { code: 'PROMOTED_BY_HAND', why: expected }),
+  );
 });
 
 it.each([

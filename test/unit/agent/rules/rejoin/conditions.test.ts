@@ -149,7 +149,7 @@ describe('the data before a start', () => {
 
   it('are not copied without room, and the reason is reported', () => {
     const source = { bytes: 5, tablespaces: [], freeBytes: 1e12, obstacle: 'a mount point' };
-    const because = { code: 'CLONE_REFUSED', why: '/data is empty', because: 'a mount point' };
+    const because = { code: 'CLONE_IMPOSSIBLE', why: '/data is empty', because: 'a mount point' };
     expect(prepare({ changes: { missing: 'empty', source } })).toEqual({ steps: [], then: 'generic', because });
   });
 
@@ -211,7 +211,7 @@ describe('a rejoin in the background', () => {
       return rule({ ...snapshot, job: { state: 'runs' }, remainingMs }, waiting);
     };
     const pause = lookAgainAfter({ do: 'wait', ms: 500, rereadsCib: true });
-    expect([at(9999), at(10_000).because]).toEqual([pause, { code: 'REJOINING' }]);
+    expect([at(9999), at(10_000).because]).toEqual([pause, { code: 'NODE_REJOINING' }]);
     expect([at(5999, 18_000), at(6000, 18_000).then]).toEqual([pause, 'success']);
     expect(rule(snapshot, call).then).toBe('generic');
   });

@@ -61,15 +61,15 @@ describe('a start with a lock', () => {
   it('waits, and is refused, where one is promoted and does not answer', async () => {
     expect(await start(noPrimary, 'db2')).toMatchObject({
       started: false,
-      end: { exit: 'generic', because: { code: 'LOCKED' } },
+      end: { exit: 'generic', because: { code: 'FORMER_PRIMARY_LOCKED' } },
     });
   });
 
   it.each([
     ['there is more here than there', diverged, 'generic', 'DIVERGED'],
     ['it is another system', foreign, 'installed', 'FOREIGN_DATA'],
-    ['something cannot be read', unknown, 'generic', 'LOCKED'],
-    ['the data of this node were not compared', undefined, 'generic', 'LOCKED'],
+    ['something cannot be read', unknown, 'generic', 'FORMER_PRIMARY_LOCKED'],
+    ['the data of this node were not compared', undefined, 'generic', 'FORMER_PRIMARY_LOCKED'],
   ] as const)('is refused where %s', async (_, evidence, exit, code) => {
     expect(await start(evidence, 'db2')).toMatchObject({ started: false, end: { exit, because: { code } } });
   });

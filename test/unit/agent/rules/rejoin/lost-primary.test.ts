@@ -30,7 +30,7 @@ async function start(first: Facts, ...changes: Facts[]) {
 
 const evidence = { verdict: 'no primary', because: 'Connection refused' } as const;
 const source = { bytes: 1, tablespaces: [], freeBytes: 1e12, obstacle: undefined };
-const failedJob = { state: 'failed', because: { code: 'USAGE' }, atMs: Infinity } as const;
+const failedJob = { state: 'failed', because: { code: 'NO_LSN' }, atMs: Infinity } as const;
 
 describe.each<[string, Facts]>([
   ['a comparison', { lock: true, evidence }],

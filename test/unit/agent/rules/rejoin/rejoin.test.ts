@@ -120,10 +120,10 @@ describe('data that are not there', () => {
   it('are waited for beside a primary that does not answer; without one the start fails at once', async () => {
     const source = { unknown: 'no answer' };
     const beside = aRegion({ missing: 'empty', source });
-    expect(await play(beside)).toMatchObject({ exit: 'generic', because: { code: 'CLONE_REFUSED' } });
+    expect(await play(beside)).toMatchObject({ exit: 'generic', because: { code: 'CLONE_IMPOSSIBLE' } });
     expect(beside.now.remainingMs).toBeLessThan(1000);
     const alone = aRegion({ missing: 'empty', source }, undefined, false);
-    expect(await play(alone)).toMatchObject({ exit: 'generic', because: { code: 'CLONE_REFUSED' } });
+    expect(await play(alone)).toMatchObject({ exit: 'generic', because: { code: 'CLONE_IMPOSSIBLE' } });
     expect(alone.now.remainingMs).toBe(57_000);
   });
 
@@ -183,8 +183,18 @@ describe('what is refused, and changes nothing', () => {
   it.each([
     ['data of another system', { evidence: foreign }, undefined, 'FOREIGN_DATA'],
     ['the same, with consent to clone', { evidence: foreign }, 'clone', 'FOREIGN_DATA'],
-    ['a disk that is too small', { missing: 'empty', source: { ...room, freeBytes: 1e9 } }, undefined, 'CLONE_REFUSED'],
-    ['a file system of its own', { missing: 'empty', source: { ...room, obstacle: 'x' } }, undefined, 'CLONE_REFUSED'],
+    [
+      'a disk that is too small',
+      { missing: 'empty', source: { ...room, freeBytes: 1e9 } },
+      undefined,
+      'CLONE_IMPOSSIBLE',
+    ],
+    [
+      'a file system of its own',
+      { missing: 'empty', source: { ...room, obstacle: 'x' } },
+      undefined,
+      'CLONE_IMPOSSIBLE',
+    ],
     [
       'another loss than the one that was accepted',
       { evidence: diverged, lock: true },
@@ -235,7 +245,7 @@ describe('the work in the background', () => {
   it('is started by the start, which succeeds while it runs and bans the node from promotion', async () => {
     const region = aRegion({ missing: 'empty', background: true });
     const end = await play(region);
-    expect(end).toMatchObject({ exit: 'success', because: { code: 'REJOINING' } });
+    expect(end).toMatchObject({ exit: 'success', because: { code: 'NODE_REJOINING' } });
     expect(region.story.at(-1)).toBe('start rejoin');
     expect(region.story).toContain('set score of db1 to -INFINITY');
     expect(region.now.remainingMs).toBeGreaterThan(40_000);

@@ -94,10 +94,16 @@ describe('a start gives on the command line', () => {
 describe('a start is refused', () => {
   const refused = (values: Readonly<Record<string, string>>, parameters: Record<string, string> = {}) =>
     findStartRefusal({ snapshot: stopped(values), call: aCall(parameters) });
+  const overruled = (names: string) => ({
+    code: 'SETTINGS_OVERRULED',
+    place: `${auto} line 1`,
+    settings: 'synchronous_standby_names',
+    effect: expect.stringContaining(`"${names}"`),
+  });
 
   it.each([
-    ['async', '*', { exit: 'configured', because: { code: 'SYNC_NAMES_PLACED', names: '*', place: `${auto} line 1` } }],
-    ['sync', '', { exit: 'configured', because: { code: 'SYNC_NAMES_PLACED', names: '', place: `${auto} line 1` } }],
+    ['async', '*', { exit: 'configured', because: overruled('*') }],
+    ['sync', '', { exit: 'configured', because: overruled('') }],
     ['async', ' ', undefined],
     ['slave', '*', undefined],
   ])('in rep_mode=%s for synchronous_standby_names "%s"', (mode, names, wanted) => {
@@ -113,9 +119,10 @@ describe('a start is refused', () => {
   it.each([["password='x y'"], ['sslpassword=x'], ["options='"]])(
     'rather than to show %s in the list of processes',
     (more) =>
-      expect(refused({ primary_conninfo: 'host=old' }, { primary_conninfo_opt: more })?.because.code).toBe(
-        'CONNINFO_OUTRANKED',
-      ),
+      expect(refused({ primary_conninfo: 'host=old' }, { primary_conninfo_opt: more })?.because).toMatchObject({
+        code: 'SETTINGS_OVERRULED',
+        settings: 'primary_conninfo',
+      }),
   );
 
   it('where the server would work elsewhere, or what it would use is unknown', () => {
@@ -127,7 +134,7 @@ describe('a start is refused', () => {
   it('before the server runs', async () => {
     const region = new PretendRegion(stopped({ synchronous_standby_names: '*' }));
     const { exit, because } = await runAction('start', aCall(), region);
-    expect([exit, because?.code]).toEqual(['configured', 'SYNC_NAMES_PLACED']);
+    expect([exit, because?.code]).toEqual(['configured', 'SETTINGS_OVERRULED']);
     expect(region.story.join(' ')).not.toContain('start server');
   });
 });
@@ -157,7 +164,7 @@ async function play(action: 'monitor' | 'promote', snapshot: Snapshot, parameter
 describe('the monitor of a standby', () => {
   it('records that replay is paused', async () => {
     const { exit, code, story } = await play('monitor', standby(streaming, pausedByHand), { rejoin: 'rewind' });
-    expect([exit, code]).toEqual(['success', 'REPLAY_PAUSED']);
+    expect([exit, code]).toEqual(['success', 'STANDBY_HINDERED']);
     expect(story).toContain('set obstacle of db1 to REPLAY_PAUSED');
   });
 
@@ -189,7 +196,7 @@ describe('the monitor of a standby', () => {
     const first = await play('monitor', standby(streaming, paused), { rejoin: 'manual' });
     const obstacle = /set obstacle of db1 to (LIMITS_BELOW: .*)$/.exec(first.story)?.[1] ?? '';
     const again = await play('monitor', standby({ ...streaming, obstacle }, paused), { rejoin: 'rewind' });
-    expect([again.exit, again.code, again.story]).toEqual(['success', 'LIMITS_BELOW', '']);
+    expect([again.exit, again.code, again.story]).toEqual(['success', 'STANDBY_HINDERED', '']);
   });
 
   it('forgets what is no more', async () => {

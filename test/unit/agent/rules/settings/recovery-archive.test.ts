@@ -137,6 +137,6 @@ it('the restart without the archive records for how many seconds it was silent',
 it('a start that runs out of time names the state of the server', () => {
   const state = (postmaster: Snapshot['postmaster']) =>
     awaitStart({ ...starting, postmaster, remainingMs: 100 }, aCall()).because;
-  expect(state({ pid: 1, status: 'starting' })).toMatchObject({ code: 'UNANSWERED', state: 'starting' });
-  expect(state({ pid: 1, status: undefined })).toMatchObject({ code: 'UNANSWERED', state: 'not ready' });
+  expect(state({ pid: 1, status: 'starting' })).toMatchObject({ code: 'SERVER_SILENT', state: 'starting' });
+  expect(state({ pid: 1, status: undefined })).toMatchObject({ code: 'SERVER_SILENT', state: 'not ready' });
 });

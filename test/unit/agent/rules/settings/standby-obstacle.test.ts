@@ -51,12 +51,12 @@ describe('an obstacle', () => {
     const settings = "max_connections is 50, the primary's is 100; max_wal_senders is 5, the primary's is 10";
     const found = (limits?: typeof standbyLimitDefaults) =>
       findStandbyObstacle(aContext({ session, configured: { settings: {}, limits } }));
-    expect(found(standbyLimitDefaults)).toEqual({ code: 'LIMITS_BELOW', settings });
-    expect(found()).toEqual({ code: 'REPLAY_PAUSED' });
+    expect(found(standbyLimitDefaults)).toEqual({ code: 'STANDBY_HINDERED', obstacle: 'LIMITS_BELOW', settings });
+    expect(found()).toEqual({ code: 'STANDBY_HINDERED', obstacle: 'REPLAY_PAUSED' });
   });
 
   it('is a setting that outranks the agent’s, unless the running server has the agent’s', () => {
-    const because = { code: 'SETTING_OUTRANKS', settings: 'hot_standby in /c line 7' };
+    const because = { code: 'STANDBY_HINDERED', obstacle: 'SETTING_OUTRANKS', settings: 'hot_standby in /c line 7' };
     expect(findStandbyObstacle(aContext(outranked()))).toEqual(because);
     expect(findStandbyObstacle(aContext(outranked(['hot_standby'])))).toBeUndefined();
     expect(findStandbyObstacle(aContext(outranked(['restore_command'])))).toEqual(because);

@@ -100,7 +100,7 @@ describe('a standby that returns', () => {
     const more: Partial<Snapshot> = { configured: { settings, limits: undefined } };
     const { story, code } = await watch({ db2, more, answer: { logicalSlots: { ...slots, awaited: 'x' } } });
     expect(story).toEqual(promotable);
-    expect(code).toBe('LOGICAL_WAIT_PLACED');
+    expect(code).toBe('SETTINGS_OVERRULED');
   });
 
   it('needs none of this by default', async () => {
@@ -177,7 +177,7 @@ describe('the names of the slots', () => {
     const cluster = { nodes: { db1, db2: former }, quorate: true, fencing: true };
     const region = aRegion({ more: { cluster } });
     const { because } = await runAction('promote', aCall(wanted), region);
-    expect(because).toEqual({ code: 'LOGICAL_SLOTS_LOST', names: 'other' });
+    expect(because).toEqual({ code: 'CHANGES_MISSED', names: 'other' });
     expect(region.story).toContain('delete logicalSlots of db2');
   });
 
@@ -195,7 +195,7 @@ describe('the names of the slots', () => {
     };
     const region = aRegion({ more: { cluster } });
     const { because } = await runAction('promote', aCall(wanted), region);
-    expect(because).toEqual({ code: 'LOGICAL_SLOTS_LOST', names: 'feed' });
+    expect(because).toEqual({ code: 'CHANGES_MISSED', names: 'feed' });
     expect(region.story.join()).toMatch(/drop[^,]* feed.*delete acceptLoss/);
   });
 });

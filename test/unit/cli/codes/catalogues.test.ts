@@ -1,9 +1,8 @@
 import { constants } from 'node:os';
 import { expect, test } from '@jest/globals';
-import { catalogues, owners } from '../../../cli/codes/catalogues.ts';
-import { sameFaults } from '../../../cli/codes/same-faults.ts';
-import { documentedMessages } from '../../../cli/message-list.ts';
-import { productSources } from '../product-sources.ts';
+import { catalogues, documentedMessages, type Catalogue } from '../../../../cli/codes/catalogues.ts';
+import { retiredCodes, type Successors } from '../../../../meta/retired-codes.ts';
+import { productSources } from '../../product-sources.ts';
 
 /** The places where a source has codes. */
 const places = [
@@ -20,9 +19,14 @@ function findCodes(source: string): readonly string[] {
   return texts.flatMap((text) => text.match(/\b[A-Z][A-Z_]{2,}\b/g) ?? []);
 }
 
-/** True for the errors of the system and of Node.js, and for the placeholder in help texts. */
+/** The first words of the attribute `obstacle`. */
+const obstacleKinds = ['REPLAY_PAUSED', 'LIMITS_BELOW', 'SETTING_OUTRANKS', 'LOGIN_REFUSED', 'FULL'];
+
+/** True for those words, for the errors of the system and of Node.js, and for the placeholder in help texts. */
 const isForeign = (code: string): boolean =>
-  Object.hasOwn(constants.errno, code) || /^(ERR_|ENOTFOUND$|EUCLEAN$|CODE$)/.test(code);
+  obstacleKinds.includes(code) ||
+  Object.hasOwn(constants.errno, code) ||
+  /^(ERR_|ENOTFOUND$|EUCLEAN$|CODE$)/.test(code);
 
 test.each([
   "return { code: 'NEW_ONE', says };",
@@ -41,12 +45,14 @@ test('the registry has every code of the product’s source', () => {
   expect(found.filter(({ code }) => !registered.has(code) && !isForeign(code))).toEqual([]);
 });
 
-test('each meaning has an anchor of its own', () => {
-  const anchors = documentedMessages.map(({ page, anchor }) => `${page}#${anchor}`);
-  expect(anchors).toEqual([...new Set(anchors)]);
+const declared = documentedMessages.map(({ code }) => code);
+
+test('another catalogue declares each shared code', () => {
+  const shared = Object.values<Catalogue>(catalogues).flatMap((catalogue) => catalogue.shared ?? []);
+  expect(shared.filter((code) => !declared.includes(code))).toEqual([]);
 });
 
-test('"see also" names only codes that their owner has', () => {
-  const known = owners.flatMap((owner) => catalogues[owner].meanings.map(({ code }) => `${owner} ${code}`));
-  expect(sameFaults.flat().filter((id) => !known.includes(id))).toEqual([]);
+test('a retired code leads to codes of today', () => {
+  const successors = Object.values<Successors>(retiredCodes).flatMap((codes) => Object.values(codes).flat());
+  expect(successors.filter((code) => !declared.includes(code))).toEqual([]);
 });
