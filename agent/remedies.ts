@@ -115,7 +115,7 @@ export const remedies: Readonly<Record<OwnCode, string>> = {
   REJOIN_NOTE:
     'Look at the files that the message names. [Rewind and clone](concepts/rejoin.md) explains each of them.',
   DATA_MISSING:
-    'Check that the volume with the data directory is mounted. To clone the node from the primary, set `rejoin=rewind,clone`, or clone it by hand as for `DIVERGED`.',
+    'Check that the volume with the data directory is mounted. To clone the node from the primary, set `rejoin=rewind,clone`, or run `cfha rejoin NODE --clone`.',
   CANNOT_FOLLOW: 'Nothing: the node restarts, and is rewound or cloned. `cfha status` shows the progress.',
   WAL_GONE:
     'Give the standby an archive (restore_command), or run `cfha rejoin NODE --clone`. Until then the standby runs but does not replicate.',

@@ -40,7 +40,7 @@ import { findPrimary } from './cluster/health/goals.ts';
 import { settleMissingKeys, type SettledFile } from './missing-keys.ts';
 import { parseRegionFile, type RegionFile } from '../region/file/region-file.ts';
 import type { RegionSpec } from '../region/file/schema.ts';
-import { acceptableCodes, differenceIdPattern, type Message } from '../region/messages.ts';
+import { acceptableCodes, describeAcceptableCode, differenceIdPattern, type Message } from '../region/messages.ts';
 import { createSideEffects } from './engine/side-effects.ts';
 import { listSecrets } from './engine/secrets.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
@@ -101,7 +101,7 @@ export function findOptionProblems(
   return [
     ...acceptedCodes
       .filter((code) => !acceptableCodes.includes(code) && !differenceIdPattern.test(code))
-      .map((given) => ({ path: '--accept', given, expected: 'the code of a warning or a note (docs/messages.md)' })),
+      .map((given) => ({ path: '--accept', given, expected: describeAcceptableCode(given) })),
     ...findRemovalProblems(removed, nodes),
     ...(replaced === undefined || nodes.includes(replaced)
       ? []
@@ -131,7 +131,7 @@ async function surveyAndBootstrap(
   const returned = silent.filter(({ host }) => usable.some((one) => one.host === host));
   const findings = [
     ...listSurveyFindings(request, spec, surveys),
-    ...returned.map((one): Message => ({ code: 'HOST_LOST', ...one })),
+    ...returned.map((one): Message => ({ code: 'UNREACHABLE', ...one })),
   ];
   const surveyed = buildContextFromSurveys(
     {

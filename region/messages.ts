@@ -34,11 +34,53 @@ export type HostDetails = { readonly host: string };
  */
 export type SettingChange = Readonly<{ name: string; before: string | null; after: string | null; restart: boolean }>;
 
+/** `names`: what a host lacks, as a list in words. */
+type MissingPart = Readonly<
+  | { part: 'programs'; names: string; packages: string }
+  | { part: 'extensions' | 'extensions of the source' | 'locale' | 'locale of the source' | 'library'; names: string }
+>;
+
+const installExtensions =
+  'Install their packages on all nodes (Debian: postgresql-VERSION-NAME; EL: postgresqlVERSION-contrib)';
+const generateLocale = 'Generate the locale on all nodes (locale-gen, or the package glibc-langpack-…)';
+
+function describeMissingPart(r: MissingPart): MessageText {
+  switch (r.part) {
+    case 'programs':
+      return [
+        `programs are missing: ${r.names}`,
+        `Install ${r.packages}, or let cfha install them (packages: install in the region file).`,
+      ];
+    case 'extensions':
+      return [
+        `extensions of the region file are not installed: ${r.names}`,
+        `${installExtensions}, or remove them from the region file.`,
+      ];
+    case 'extensions of the source':
+      return [
+        `extensions of the source are not installed: ${r.names}`,
+        `${installExtensions}. If no package exists, run DROP EXTENSION in the source. A region needs no repmgr.`,
+      ];
+    case 'locale':
+      return [`the locale ${r.names} does not exist`, `${generateLocale}, or set another one in the region file.`];
+    case 'locale of the source':
+      return [
+        `the locale ${r.names} of the source does not exist, so its databases cannot be used on this node`,
+        `${generateLocale}.`,
+      ];
+    case 'library':
+      return [
+        `the library ${r.names} of postgres.settings does not exist, and PostgreSQL would not start`,
+        'Install the package of the extension on all nodes, or remove the library from postgres.settings.',
+      ];
+  }
+}
+
 /** Messages that end the preflight: bootstrap changes nothing until the problem is corrected. */
 export const preflightErrors = {
   UNREACHABLE: (r: HostDetails & { because: string }): MessageText => [
-    `ssh failed: ${r.because}`,
-    'Check the address, sshd, the user and the key: ssh must log in without a prompt.',
+    `this host does not answer over ssh: ${r.because}`,
+    'Check the address, sshd, the user and the key: ssh must log in without a prompt. Then run the same command again.',
   ],
   NOT_ROOT: (r: HostDetails & { because: string }): MessageText => [
     `commands do not run as root: ${r.because}`,
@@ -48,10 +90,7 @@ export const preflightErrors = {
     `the host at this address has the name "${r.found}", which is another node of the region file`,
     'Correct the addresses in the region file, or set the host name: hostnamectl hostname NAME.',
   ],
-  HOST_PROGRAM_MISSING: (r: HostDetails & { programs: string; packages: string }): MessageText => [
-    `programs are missing: ${r.programs}`,
-    `Install ${r.packages}, or let cfha install them (packages: install in the region file).`,
-  ],
+  SOFTWARE_MISSING: (r: HostDetails & MissingPart): MessageText => describeMissingPart(r),
   MACHINE_DIFFERS: (r: HostDetails & { machine: string }): MessageText => [
     `the machine type is ${r.machine}, but this cfha is built for another type`,
     'Run the cfha that is built for this machine type.',
@@ -84,10 +123,6 @@ export const preflightErrors = {
   FENCING_CLEAR_TEXT: (r: Record<'device' | 'by' | 'option' | 'safe' | 'plain', string>): MessageText => [
     `the fence device ${r.device} would get its login in clear text, by ${r.by}`,
     `Add "${r.option}: ${r.safe}" to its options. If the device cannot encrypt, write "${r.option}: ${r.plain}".`,
-  ],
-  FENCING_STRANGER: (r: HostDetails & { device: string; machine: string }): MessageText => [
-    `the fence device ${r.device} would switch "${r.machine}", which has another UUID than this host`,
-    'Correct the machine of this node in the hosts of that device.',
   ],
   FENCE_TEST_ON_NODE: (_: HostDetails): MessageText => [
     'cfha runs on this node, which the fence test at the end would reboot',
@@ -129,7 +164,7 @@ export const preflightErrors = {
     'the region is the standby site of a pair of sites, and streams from the other site: it has no primary on which bootstrap could apply the region file',
     'Run cfha sites switchover on a node of this region, then run this command again.',
   ],
-  ADOPT_MAINTENANCE: (r: { command: string }): MessageText => [
+  MAINTENANCE: (r: { command: string }): MessageText => [
     'the cluster is in maintenance mode, so no failover happens; an interrupted cfha adopt may have left it there',
     `Run ${r.command} on a node: it completes an interrupted change, or prints how to end maintenance mode. Then run this command again.`,
   ],
@@ -173,9 +208,11 @@ export const preflightErrors = {
     `${r.data} contains an instance of ${r.found}`,
     'Check region, nodes, postgres.version and postgres.data in the region file. cfha does not remove this instance.',
   ],
-  HOST_DATA_MISSING: (r: HostDetails & { data: string }): MessageText => [
-    `${r.data} contains no instance, although the region has been built before`,
-    `Check that the file system with the data is mounted. To copy the primary’s data, add --replace ${r.host} for a new machine, or run cfha rejoin ${r.host} --clone for a member.`,
+  DATA_MISSING: (r: HostDetails & { data: string; of: 'region' | 'pair' }): MessageText => [
+    `${r.data} contains no instance, although the ${r.of} has been built before`,
+    r.of === 'region'
+      ? `Check that the file system with the data is mounted. To copy the primary’s data, add --replace ${r.host} for a new machine, or run cfha rejoin ${r.host} --clone for a member.`
+      : 'Check that the file system with the data is mounted. If the data are lost, make the other site the primary, and run cfha rejoin --clone on this site.',
   ],
   VIP_USED: (r: HostDetails & { address: string }): MessageText => [
     `another host already answers at ${r.address}`,
@@ -185,13 +222,13 @@ export const preflightErrors = {
     `another program listens on port ${String(r.port)}`,
     'Stop it (another PostgreSQL?), or set postgres.port to another port.',
   ],
-  FENCING_FAILED: (r: HostDetails & { device: string; because: string }): MessageText => [
+  FENCE_DEVICE_FAILED: (r: HostDetails & { device: string; because: string }): MessageText => [
     `the fence device ${r.device} does not answer this host: ${r.because}`,
     'Check the options and the password of the device, and whether this host reaches it. For details, run the fence agent there with the same options and --action=status --plug=MACHINE --verbose.',
   ],
-  FENCING_UNKNOWN: (r: HostDetails & { device: string; machine: string; node: string; found: string }): MessageText => [
-    `the fence device ${r.device} has no machine "${r.machine}" for ${r.node}; the device lists ${r.found}`,
-    'Correct the machine name in the key hosts of this device in the region file. A name with a comma needs the option plug_separator.',
+  FENCING_MACHINE_WRONG: (r: HostDetails & { device: string; problem: string }): MessageText => [
+    `the fence device ${r.device} ${r.problem}`,
+    'Correct the machine of that node in the key hosts of this device in the region file. A name with a comma needs the option plug_separator.',
   ],
   FENCING_MACHINE_NAME: (r: { device: string; machine: string; version: string }): MessageText => [
     `Pacemaker ${r.version} cannot read the machine name "${r.machine}" from the host map of the fence device ${r.device}`,
@@ -257,17 +294,9 @@ export const preflightErrors = {
     `${r.unit} is masked and cannot be started`,
     `Find out why it is masked, then run systemctl unmask ${r.unit}.`,
   ],
-  NO_POSTGRES_USER: (_: HostDetails): MessageText => [
+  NO_SUCH_USER: (_: HostDetails): MessageText => [
     'the user postgres does not exist',
     'Install PostgreSQL’s package, which creates the user, or create the user with the same id on all nodes.',
-  ],
-  LOCALE_MISSING: (r: HostDetails & { locale: string }): MessageText => [
-    `the locale ${r.locale} does not exist`,
-    'Generate it (locale-gen, or the package glibc-langpack-…), or set another one in the region file.',
-  ],
-  EXTENSION_MISSING: (r: HostDetails & { extensions: string }): MessageText => [
-    `extensions of the region file are not installed: ${r.extensions}`,
-    'Install their packages on all nodes (Debian: postgresql-VERSION-NAME; EL: postgresqlVERSION-contrib), or remove them from the region file.',
   ],
   DATABASE_DIFFERS: (r: HostDetails & { database: string; found: string; wanted: string }): MessageText => [
     `the database ${r.database} has encoding and locale ${r.found}, not ${r.wanted}`,
@@ -285,25 +314,17 @@ export const preflightErrors = {
     `${r.port} of ${r.to} is closed to this host: ${r.how}`,
     'Open it in the firewalls of both nodes for the address of the other node, or let cfha open it (firewall in the region file).',
   ],
-  DATA_READ_ONLY: (r: HostDetails & { at: string }): MessageText => [
+  DISK_READ_ONLY: (r: HostDetails & { at: string }): MessageText => [
     `${r.at}, the location of the data, is mounted read-only`,
     'Check the file system for errors (dmesg), then mount it read-write.',
   ],
-  FENCING_OPTION_UNKNOWN: (r: { agent: string; option: string; near: string }): MessageText => [
-    `${r.agent} has no option ${r.option}${r.near}`,
-    `Correct fencing.options: ${r.agent} -o metadata lists the options.`,
-  ],
-  FENCING_OPTION_WRONG: (r: { device: string; option: string; value: string; expected: string }): MessageText => [
-    `the fence device ${r.device} has ${r.option}=${r.value}, which must be ${r.expected}`,
-    'Correct the options of the device: AGENT -o metadata lists the values.',
+  FENCING_OPTION_WRONG: (r: { device: string; option: string; problem: string }): MessageText => [
+    `the option ${r.option} of the fence device ${r.device} ${r.problem}`,
+    'Correct the options of the device: AGENT -o metadata lists the options and their values.',
   ],
   FENCING_SHARED: (r: { device: string; machine: string; nodes: string }): MessageText => [
     `${r.nodes} would both be fenced by ${r.machine} (fence device ${r.device}), so a fencing would switch off the wrong node`,
     'Correct ip or hosts. The agent of a management board ignores hosts: give each node its own device, as in docs/build/fence-agents.md#ipmi.',
-  ],
-  FENCING_OPTION_MISSING: (r: { device: string; agent: string; option: string }): MessageText => [
-    `the fence device ${r.device} lacks the option ${r.option}, which ${r.agent} requires`,
-    'Add it to the options of the device.',
   ],
   AGENT_DIFFERS: (r: { resource: string; found: string; wanted: string }): MessageText => [
     `the resource ${r.resource} of the running region has the agent ${r.found}, not ${r.wanted}`,
@@ -321,7 +342,7 @@ export const preflightErrors = {
     `the move cannot take this step: ${r.because}`,
     `${r.remedy}.`,
   ],
-  SOURCE_TABLESPACE_MISSING: (r: HostDetails & { location: string }): MessageText => [
+  TABLESPACE_MISSING: (r: HostDetails & { location: string }): MessageText => [
     `the source has a tablespace that needs the directory ${r.location}, which the user postgres neither owns nor can create`,
     'On all nodes, mount its volume, and run install -d -o postgres -m 700 with that directory.',
   ],
@@ -357,39 +378,19 @@ export const preflightErrors = {
     `backup.repository.key has fewer than ${String(r.least)} characters, so a reader of the repository can guess it`,
     'Generate a key: (umask 077; openssl rand -base64 36 >backup.key).',
   ],
-  PGBACKREST_TOO_OLD: (r: HostDetails & { found: string; needed: string; version: number }): MessageText => [
-    `PostgreSQL ${String(r.version)} needs pgBackRest ${r.needed} or later, and the node has ${r.found}`,
-    'Install the package pgbackrest of PGDG on all nodes.',
-  ],
-  PGBACKREST_LACKS_FEATURE: (
-    r: HostDetails & Record<'place' | 'because' | 'feature' | 'needed', string>,
+  PGBACKREST_TOO_OLD: (
+    r: HostDetails & { what: string; needed: string; evidence: string; or: string },
   ): MessageText => [
-    `the repository ${r.place} has ${r.feature}, which needs pgBackRest ${r.needed} or later: ${r.because}`,
-    'Install the package pgbackrest of PGDG on all nodes, or use a bucket without a dot and an endpoint with a host name.',
+    `${r.what} needs pgBackRest ${r.needed} or later: ${r.evidence}`,
+    `Install the package pgbackrest of PGDG on all nodes${r.or}.`,
   ],
   COPY_SHARES_ARCHIVE: (r: { place: string; region: string; original: string }): MessageText => [
     `the region ${r.region} would write into ${r.place}, the archive of ${r.original === '' ? 'a database without a region' : `the region ${r.original}`}`,
     'For a test copy, name that archive in postgres.source.backup (directory and mount, repository, pgbackrest or barman), and change or remove postgres.archive and backup. To bring back a lost region, keep its name.',
   ],
-  SOURCE_EXTENSION_MISSING: (r: HostDetails & { extensions: string }): MessageText => [
-    `extensions of the source are not installed: ${r.extensions}`,
-    'Install their packages on all nodes (Debian: postgresql-VERSION-NAME; EL: postgresqlVERSION-contrib). If no package exists, run DROP EXTENSION in the source. A region needs no repmgr.',
-  ],
-  SOURCE_LOCALE_MISSING: (r: HostDetails & { locale: string }): MessageText => [
-    `the locale ${r.locale} of the source does not exist, so its databases cannot be used on this node`,
-    'Generate the locale on all nodes (locale-gen, or the package glibc-langpack-…).',
-  ],
-  SETTING_UNKNOWN: (r: { at: string; setting: string; version: string; near: string }): MessageText => [
-    `${r.at}: PostgreSQL ${r.version} has no setting ${r.setting}${r.near}`,
-    'Correct the name in postgres.settings, or remove the line.',
-  ],
-  SETTING_REFUSED: (r: { at: string; setting: string; value: string; version: string; error: string }): MessageText => [
-    `${r.at}: PostgreSQL ${r.version} refuses ${r.setting} = ${r.value}: ${r.error}`,
-    'Correct the value in postgres.settings.',
-  ],
-  LIBRARY_MISSING: (r: HostDetails & { library: string }): MessageText => [
-    `the library ${r.library} of postgres.settings does not exist, and PostgreSQL would not start`,
-    'Install the package of the extension on all nodes, or remove the library from postgres.settings.',
+  SETTING_REFUSED: (r: { at: string; setting: string; version: string; problem: string }): MessageText => [
+    `${r.at}: PostgreSQL ${r.version} ${r.problem}`,
+    'Correct the name or the value in postgres.settings, or remove the line.',
   ],
   SETTING_TOO_LOW: (
     r: HostDetails & {
@@ -485,7 +486,7 @@ export const preflightWarnings = {
     `the nodes have different minor versions of PostgreSQL: ${r.found}`,
     'Install the newest of these versions on all nodes: a standby must be able to replay the primary’s WAL.',
   ],
-  LIBRARIES_DIFFER: (r: { found: string }): MessageText => [
+  COLLATIONS_DIFFER: (r: { found: string }): MessageText => [
     `the nodes have different versions of glibc, which sorts text: ${r.found}`,
     'Install the same release of the distribution on all nodes. With different versions, a promoted standby may sort text differently: queries that use indexes on text then miss rows, without an error message.',
   ],
@@ -541,7 +542,7 @@ export const preflightWarnings = {
     `${r.at} has ${r.free} free, but the data of the source need ${r.wanted} there`,
     'Enlarge the volume. A dump of bloated tables may need less.',
   ],
-  SOURCE_SLOTS_UNLIMITED: (r: { address: string }): MessageText => [
+  SLOTS_UNLIMITED: (r: { address: string }): MessageText => [
     `${r.address} keeps WAL for the nodes without a limit, so a broken stream would fill its disk`,
     "Set a limit there that its disk can hold, and that covers the WAL written during the copy: ALTER SYSTEM SET max_slot_wal_keep_size = '50GB'; SELECT pg_reload_conf().",
   ],
@@ -601,7 +602,7 @@ export const preflightWarnings = {
     `the adoption changes client access at line ${String(r.line)} of pg_hba.conf, "${r.rule}": ${r.because}`,
     'Describe the clients of that line in postgres.access and postgres.clients. Accept this warning if those clients have their passwords, or if the line is the last one and only rejects all others.',
   ],
-  SETTING_CONFLICT: (
+  SETTINGS_DRIFT: (
     r: HostDetails & { file: string; line: number; setting: string; found: string; wanted: string; at: string },
   ): MessageText => [
     `${r.file} line ${String(r.line)} sets ${r.setting} = ${r.found}, and the region file sets ${r.wanted} (${r.at}); the line in ${r.file} is in effect`,
@@ -651,7 +652,7 @@ export const preflightNotes = {
     `${r.former} in the region file has been renamed to ${r.present}`,
     'Rename the key. The former name is still read.',
   ],
-  ADOPT_CONSTRAINT: (r: { id: string }): MessageText => [
+  CONSTRAINTS_LEFT: (r: { id: string }): MessageText => [
     `the constraint ${r.id} is left over from a move or a ban: it can prevent a failover, or move the primary back after one`,
     `The adoption keeps the constraint. Delete it on a node: pcs constraint delete ${r.id}.`,
   ],
@@ -709,7 +710,7 @@ export const preflightNotes = {
     `the nodes have different sizes (processors and memory): ${r.found}`,
     'Give all nodes the same size: after a failover the smallest node may carry the whole load.',
   ],
-  SYSTEM_SPACE_SHORT: (r: HostDetails & { at: string; free: string }): MessageText => [
+  DISK_NEARLY_FULL: (r: HostDetails & { at: string; free: string }): MessageText => [
     `${r.at} has only ${r.free} free: on a full disk Pacemaker cannot write its configuration or its log`,
     'Enlarge the volume, or remove files, until 1 GB is free.',
   ],
@@ -783,7 +784,7 @@ export const preflightNotes = {
     'SELinux is enforcing',
     `cfha labels PostgreSQL’s directories and the port ${r.port}. Your own archive_command, NFS options and Debian’s policy need your attention first (docs/build/disks-and-logs.md#selinux).`,
   ],
-  CHAIN_EXPIRES: (r: HostDetails & { what: string; date: string }): MessageText => [
+  CERTIFICATE_EXPIRES: (r: HostDetails & { what: string; date: string }): MessageText => [
     `${r.what} is valid only until ${r.date}: after that, standbys and clients that verify this node cannot connect`,
     'Replace that certificate, and run the same command again (docs/build/access-and-tls.md).',
   ],
@@ -823,13 +824,9 @@ export const preflightNotes = {
 
 /** Messages about a run that fails after the preflight, when some nodes may have been changed. */
 export const runFailures = {
-  FENCE_TEST_FAILED: (_: object): MessageText => [
+  FENCE_DRILL_FAILED: (_: object): MessageText => [
     'the region is built, but the fence test has not passed',
     'Start no client. Repair what the test reports above, then run the same command again. The host that runs cfha must be in postgres.clients.',
-  ],
-  HOST_LOST: (r: HostDetails & { because: string }): MessageText => [
-    `this host does not answer any more: ${r.because}`,
-    'Run the same command again when the host is back.',
   ],
   COMMAND_FAILED: (r: HostDetails & { goal: string; command: string; because: string }): MessageText => [
     `${r.goal}: "${r.command}" failed: ${r.because}`,
@@ -837,7 +834,7 @@ export const runFailures = {
   ],
   NOT_REACHED: (r: { goal: string; lacks: string; evidence: string }): MessageText => [
     `${r.goal}: the commands succeeded, but the nodes are still not in the desired state: ${r.lacks}${r.evidence}`,
-    'Check the nodes (pcs status --full, journalctl -u pacemaker), then run the same command again.',
+    'Check the nodes (pcs status --full, journalctl -u pacemaker) or the sites (cfha status, /var/log/cfha-global.log), then run the same command again.',
   ],
   UPGRADE_STOPPED: (r: HostDetails & { because: string }): MessageText => [
     `the region has a problem after the upgrade of this node, so no further node was changed: ${r.because}`,
@@ -853,7 +850,7 @@ export const runFailures = {
   ],
 } as const;
 
-/** Messages that end `cfha sites bootstrap`. All but PAIR_NOT_REACHED come from its preflight. */
+/** Messages that end `cfha sites bootstrap`. They come from its preflight. */
 export const pairErrors = {
   PAIR_FOREIGN: (r: HostDetails & { file: string }): MessageText => [
     `${r.file} belongs to another pair, or to a pair that was set up by hand`,
@@ -873,21 +870,13 @@ export const pairErrors = {
       ? 'No timing allows that distance. Use a faster link, or a nearer host.'
       : `Use a slower timing, such as ${r.timing}.`,
   ],
-  SITE_DATA_MISSING: (r: HostDetails & { data: string }): MessageText => [
-    `${r.data} contains no instance, although the pair has been built before`,
-    'Check that the file system with the data is mounted. If the data are lost, make the other site the primary, and run cfha sites rejoin --clone on this site.',
-  ],
-  TWO_PRIMARIES: (_: object): MessageText => [
+  PRIMARIES_SEVERAL: (_: object): MessageText => [
     'PostgreSQL runs as a primary on both sites',
     'Run cfha sites status on both sites, and follow its advice.',
   ],
   WITNESS_IN_REGION: (_: HostDetails): MessageText => [
     'this witness is also a node of a region that runs another build of cfha: this run would replace the resource agent of that region',
     'Run cfha upgrade-cfha for that region with this cfha first.',
-  ],
-  PAIR_NOT_REACHED: (r: { goal: string; lacks: string }): MessageText => [
-    `${r.goal}: the hosts are still not in the desired state: ${r.lacks}`,
-    'Check both sites (cfha sites status, /var/log/cfha-global.log), then run the same command again.',
   ],
 } as const;
 
@@ -900,7 +889,23 @@ export const messageTexts = {
 };
 
 /** The codes that the status or the agent declares and explains. Bootstrap has only its own sentences for them. */
-export const sharedMessages: readonly (keyof typeof messageTexts)[] = [];
+export const sharedMessages: readonly (keyof typeof messageTexts)[] = [
+  'CERTIFICATE_EXPIRES',
+  'COLLATIONS_DIFFER',
+  'CONSTRAINTS_LEFT',
+  'DATA_MISSING',
+  'DISK_NEARLY_FULL',
+  'DISK_READ_ONLY',
+  'FENCE_DEVICE_FAILED',
+  'FENCE_DRILL_FAILED',
+  'MAINTENANCE',
+  'NO_SUCH_USER',
+  'PRIMARIES_SEVERAL',
+  'SETTINGS_DRIFT',
+  'SLOTS_UNLIMITED',
+  'SOFTWARE_MISSING',
+  'TABLESPACE_MISSING',
+];
 
 type MessageDetails = { [C in keyof typeof messageTexts]: Parameters<(typeof messageTexts)[C]>[0] };
 export type Message = {
@@ -932,6 +937,13 @@ export const retiredAcceptableCodes = Object.keys(retiredCodes.bootstrap).filter
   translateAcceptedCode(code).every((successor) => acceptableCodes.includes(successor)),
 );
 
+/** Returns what `--accept` expects instead of this word. */
+export function describeAcceptableCode(given: string): string {
+  const [successor] = retiredAcceptableCodes.includes(given) ? translateAcceptedCode(given) : [];
+  if (successor === undefined) return 'the code of a warning or a note (docs/messages.md)';
+  return `${successor}, the present name of that code`;
+}
+
 /** `--accept` also takes one difference between an old server and the region. */
 export const differenceIdPattern = /^SOURCE_DIFFERS-[0-9a-f]{8}$/;
 
@@ -951,7 +963,7 @@ export function isDriftNote({ code }: Message): boolean {
     'TIMEOUT_LONGER',
     'TIMEOUT_TIGHT',
     'SETTINGS_BY_HAND',
-    'CHAIN_EXPIRES',
+    'CERTIFICATE_EXPIRES',
   ].includes(code);
 }
 

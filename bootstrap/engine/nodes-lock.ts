@@ -10,7 +10,7 @@ import type { Message } from '../../region/messages.ts';
 
 export type NodesLock = { readonly release: () => Promise<void> };
 
-type LockMessage = Extract<Message, { code: 'HOST_LOCKED' | 'HOST_LOST' }>;
+type LockMessage = Extract<Message, { code: 'HOST_LOCKED' | 'UNREACHABLE' }>;
 
 type Locked = Extract<Message, { code: 'HOST_LOCKED' }>;
 
@@ -18,7 +18,7 @@ const readCause = (refused: string): string => findLastLine(refused) ?? 'unknown
 const toLocked = (host: string, refused: string): Locked => ({ code: 'HOST_LOCKED', host, holder: readCause(refused) });
 
 function toMessage({ node: host, code, refused }: NodeRefusal): LockMessage {
-  return code === lockedCode ? toLocked(host, refused) : { code: 'HOST_LOST', host, because: readCause(refused) };
+  return code === lockedCode ? toLocked(host, refused) : { code: 'UNREACHABLE', host, because: readCause(refused) };
 }
 
 export function describeLockFailure(message: LockMessage): string {

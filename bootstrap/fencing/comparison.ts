@@ -19,7 +19,10 @@ export async function findStrangers(
   if (probes.length === 0) return [];
   const ask = async (host: string): Promise<Message[]> => {
     const strangers = await callNode(hosts, { on: host, seconds: Infinity }, findStrangersCall, { node: host, probes });
-    return strangers.map((one) => ({ code: 'FENCING_STRANGER', host, ...one }));
+    return strangers.map(({ device, machine }) => {
+      const problem = `would switch "${machine}", which has another UUID than this host`;
+      return { code: 'FENCING_MACHINE_WRONG', host, device, problem };
+    });
   };
   return (await Promise.all(nodes.map(ask))).flat();
 }

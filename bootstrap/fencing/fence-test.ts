@@ -82,7 +82,7 @@ export async function endWithFenceTest(
   if (code === 130)
     return reportUnfinished(request, context.spec, { ended: 'interrupted', before: 'the end of the fence test' });
   if (code !== 0)
-    return reportUnfinished(request, context.spec, { ended: 'failed', report: { code: 'FENCE_TEST_FAILED' } });
+    return reportUnfinished(request, context.spec, { ended: 'failed', report: { code: 'FENCE_DRILL_FAILED' } });
   // The reboots have ended the connections of the run.
   const hosts = connectHosts(context.spec, file.folder, selectConnectionMode(true));
   try {

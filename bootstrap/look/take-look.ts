@@ -22,6 +22,6 @@ export async function takeLook<Answer>(
   const because = timeoutCodes.includes(result.code ?? 0)
     ? `its state was not read within ${limitSeconds} s; one of its disks may hang`
     : findConnectionError(result);
-  if (because !== undefined) return { lost: { code: 'HOST_LOST', host, because } };
+  if (because !== undefined) return { lost: { code: 'UNREACHABLE', host, because } };
   return { answer: parseCallAnswer(call, result) };
 }

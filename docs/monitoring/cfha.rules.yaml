@@ -287,7 +287,7 @@ groups:
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='PRIMARIES_SEVERAL'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: Pacemaker reports more than one node as promoted"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='PRIMARIES_SEVERAL'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: more than one node is promoted, or both sites of a pair run a primary"
           description: "Run cfha status on a node of the region. The remedy: cfha explain PRIMARIES_SEVERAL"
           runbook: docs/messages.md#PRIMARIES_SEVERAL
       - alert: CfhaProblemPrimaryFailed

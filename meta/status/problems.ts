@@ -42,8 +42,9 @@ export const statusProblems = {
     diagnosis: 'writing',
   },
   PRIMARIES_SEVERAL: {
-    text: 'Pacemaker reports more than one node as promoted',
-    remedy: 'Run `cfha explain` on each promoted node. Pacemaker demotes all but one.',
+    text: 'more than one node is promoted, or both sites of a pair run a primary',
+    remedy:
+      'Run `cfha explain` on each promoted node. Pacemaker demotes all but one. In a pair, follow `cfha status` on both sites.',
     alert: { isCritical: true, seconds: 15, drill: 'turn off fencing, then cut the network between the nodes' },
     diagnosis: 'writing',
   },

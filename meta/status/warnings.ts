@@ -141,7 +141,7 @@ export const statusWarnings = {
     diagnosis: 'wal',
   },
   DISK_NEARLY_FULL: {
-    text: 'a disk that PostgreSQL or the cluster needs has less than 10 % of free space or inodes',
+    text: 'a disk that PostgreSQL or the cluster needs has less than 10 % of free space or inodes; for the preflight, less than 1 GB',
     remedy: 'Free space or enlarge the disk; never delete files in `pg_wal`.',
     diagnosis: 'disks',
   },

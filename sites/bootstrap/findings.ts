@@ -19,8 +19,8 @@ import { serviceUnit, voterSecretPath } from './paths.ts';
 import { formatConfigHeader } from './sites-file.ts';
 
 /**
- * The findings that a pair ignores. A pair uses no cluster software and no name resolution, and reports an empty data
- * directory as SITE_DATA_MISSING instead.
+ * The findings that a pair ignores. A pair uses no cluster software and no name resolution, and has its own test of an
+ * empty data directory.
  */
 const regionOnlyCodes: readonly Message['code'][] = [
   'SYSTEM_TOO_OLD',
@@ -30,7 +30,7 @@ const regionOnlyCodes: readonly Message['code'][] = [
   'SUPPORT_AGENT',
   'NAME_ELSEWHERE',
   'NAME_IS_LOOPBACK',
-  'HOST_DATA_MISSING',
+  'DATA_MISSING',
 ];
 
 /**
@@ -56,7 +56,7 @@ export function listPairFindings(context: PairContext, facts: PairFacts): Messag
       ...listMissingDataFindings(context, facts, host),
     ]),
     ...Object.keys(facts.witnesses).flatMap((host) => listWitnessFindings(context, facts, host)),
-    ...(listPrimaries(facts).length > 1 ? [{ code: 'TWO_PRIMARIES' } as const] : []),
+    ...(listPrimaries(facts).length > 1 ? [{ code: 'PRIMARIES_SEVERAL' } as const] : []),
   ];
 }
 
@@ -133,7 +133,7 @@ function listMissingDataFindings(context: PairContext, facts: PairFacts, host: s
   // The source of the base backup must run. Bootstrap can start a stopped first site, but the second site must be the
   // primary already.
   const hasSource = host === first.host ? listPrimaries(facts).length > 0 : !lacksData(getMember(facts, first.host));
-  return hasSource && !hasRun ? [] : [{ code: 'SITE_DATA_MISSING', host, data: context.layout.data }];
+  return hasSource && !hasRun ? [] : [{ code: 'DATA_MISSING', of: 'pair', host, data: context.layout.data }];
 }
 
 function listWitnessFindings(context: PairContext, facts: PairFacts, host: string): Message[] {

@@ -179,10 +179,7 @@ function reportPairOutcome(run: PairRun, outcome: GoalLoopOutcome<PairFacts>): E
   const { request, context, log } = run;
   log.write('end', { outcome: outcome.ended });
   if (outcome.ended === 'done') return reportSuccess(run, outcome);
-  if (outcome.ended === 'interrupted' || outcome.report.code !== 'NOT_REACHED')
-    return reportUnfinished(request, context.spec, outcome);
-  const { goal, lacks } = outcome.report;
-  return reportUnfinished(request, context.spec, { ...outcome, report: { code: 'PAIR_NOT_REACHED', goal, lacks } });
+  return reportUnfinished(request, context.spec, outcome);
 }
 
 function reportSuccess(

@@ -58,16 +58,20 @@ export async function collectRepositoryFindings(inspector: Inspector, facts: Fac
 function listAccessFindings({ context, facts, repository }: Subject, { host, release, seen }: Inspection): Message[] {
   const { version } = context.layout;
   const needed = findNeededRelease(release, version);
-  if (needed !== undefined) return [{ code: 'PGBACKREST_TOO_OLD', host, found: cleanLine(release), needed, version }];
+  if (needed !== undefined) {
+    const evidence = `the node has ${cleanLine(release)}`;
+    return [{ code: 'PGBACKREST_TOO_OLD', host, what: `PostgreSQL ${version}`, needed, evidence, or: '' }];
+  }
   if (seen.state !== 'unreadable') return [];
   const because = maskSecrets(seen.because, listPasswords(context.passwords));
   if (lacksRoutes(context.spec, facts, host)) return [{ code: 'BACKUP_UNREAD', host, because }];
   const failure = { host, place: describeRepository(repository), because };
   if (wasProved(context, repository, facts)) return [{ code: 'REPOSITORY_DOWN', ...failure }];
   const missing = findMissingFeature(release, repository);
-  return missing === undefined
-    ? [{ code: 'REPOSITORY_UNUSABLE', ...failure }]
-    : [{ code: 'PGBACKREST_LACKS_FEATURE', ...failure, ...missing }];
+  if (missing === undefined) return [{ code: 'REPOSITORY_UNUSABLE', ...failure }];
+  const what = `the repository ${failure.place}, with ${missing.feature},`;
+  const or = ', or use a bucket without a dot and an endpoint with a host name';
+  return [{ code: 'PGBACKREST_TOO_OLD', host, what, needed: missing.needed, evidence: because, or }];
 }
 
 function listContentFindings(subject: Subject, states: readonly RepositoryState[]): Message[] {

@@ -36,7 +36,10 @@ export type SurveyOutcome =
   | { readonly ended: ExitCode };
 
 /** Preflight errors that disappear when the missing packages are installed. */
-const codesFixedByPackages: readonly Message['code'][] = ['HOST_PROGRAM_MISSING', 'NO_SERVER', 'NO_POSTGRES_USER'];
+function isFixedByPackages(message: Message): boolean {
+  if (message.code === 'SOFTWARE_MISSING') return message.part === 'programs';
+  return message.code === 'NO_SERVER' || message.code === 'NO_SUCH_USER';
+}
 
 /**
  * Surveys the nodes. Installs missing packages if the region file has `packages: install` and no other finding blocks
@@ -111,7 +114,7 @@ function listFindingsNotFixedByPackages(
     ...Object.entries(surveys).flatMap(([host, one]) => listHostFindings(host, one, { spec, arch })),
     ...listNodeDifferenceFindings(spec, selectUsableHosts(surveys), undefined),
   ];
-  return all.filter(({ code }) => !codesFixedByPackages.includes(code));
+  return all.filter((message) => !isFixedByPackages(message));
 }
 
 const selectUsableSurveys = (surveys: Readonly<Record<string, SurveyResult>>): SurveysByHost =>
@@ -139,7 +142,7 @@ async function installPackages(given: PackageInstallationInput, first: SurveysBy
         seen = await surveyNodes(spec, hosts);
         const lost = names.find((name) => !Object.hasOwn(selectUsableSurveys(seen), name));
         if (lost === undefined) return { facts: selectUsableSurveys(seen) };
-        return { lost: { code: 'HOST_LOST', host: lost, because: 'the survey script failed' } };
+        return { lost: { code: 'UNREACHABLE', host: lost, because: 'the survey script failed' } };
       },
       clusterStatus: () => Promise.resolve(''),
     };

@@ -65,12 +65,12 @@ function listAdoptionReadinessFindings(context: RegionContext, facts: Facts, fou
 }
 
 /**
- * Returns ADOPT_MAINTENANCE, whose remedy is a `cfha migrate` command. `cfha migrate` normally replaces the resource
+ * Returns MAINTENANCE, whose remedy is a `cfha migrate` command. `cfha migrate` normally replaces the resource
  * agent, but here its target is the agent that the resource has already. So the command only completes the Pacemaker
  * probes that an interrupted `cfha adopt` has left unfinished, or prints how to end maintenance mode.
  */
 function buildMaintenanceModeFinding(resource: string, isAdopted: boolean): Message {
-  return { code: 'ADOPT_MAINTENANCE', command: `cfha migrate ${resource}${isAdopted ? '' : ' --back'} --yes` };
+  return { code: 'MAINTENANCE', command: `cfha migrate ${resource}${isAdopted ? '' : ' --back'} --yes` };
 }
 
 /**
@@ -143,7 +143,7 @@ export function listReplicationRoleNotes({ spec, adoption }: RegionContext, isBu
 /** `pcs resource move` and `ban` leave constraints with these ids. */
 function listLeftoverConstraintNotes(facts: Facts): Message[] {
   const ids = findClusterFacts(facts)?.configuration.constraintIds ?? [];
-  return ids.filter((id) => /^cli-(prefer|ban|standby)-/.test(id)).map((id) => ({ code: 'ADOPT_CONSTRAINT', id }));
+  return ids.filter((id) => /^cli-(prefer|ban|standby)-/.test(id)).map((id) => ({ code: 'CONSTRAINTS_LEFT', id }));
 }
 
 /** Returns ADOPT_TLS if the standbys require TLS now, and the region file has none. */

@@ -49,7 +49,7 @@ export function listCertificateFindings(
 const expiryNoticeMs = 30 * 86_400_000;
 
 /**
- * Returns CHAIN_EXPIRES for each node whose chain ends soon. Of a certificate that cfha is about to issue, only the CA
+ * Returns CERTIFICATE_EXPIRES for each node whose chain ends soon. Of a certificate that cfha is about to issue, only the CA
  * counts.
  */
 export function listExpiryNotes(certificates: Certificates, at: Date): Message[] {
@@ -58,7 +58,7 @@ export function listExpiryNotes(certificates: Certificates, at: Date): Message[]
     const first = found && findEarliestExpiry(found.pem || found.ca, authorities);
     if (first === undefined || first.expiry.getTime() - at.getTime() > expiryNoticeMs) return [];
     const what = describeExpiring({ ...first, isAuthority: first.isAuthority || found?.pem === '' });
-    return [{ code: 'CHAIN_EXPIRES', host, what, date: first.expiry.toISOString().slice(0, 10) }];
+    return [{ code: 'CERTIFICATE_EXPIRES', host, what, date: first.expiry.toISOString().slice(0, 10) }];
   });
 }
 

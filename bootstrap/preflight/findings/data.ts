@@ -29,7 +29,9 @@ export function listDataFindings(
       return [{ code: 'DATA_IS_MOUNT', ...path }];
     case 'absent':
     case 'empty':
-      return canCreateDataDirectory(layout, host, { isBuilt, others }) ? [] : [{ code: 'HOST_DATA_MISSING', ...path }];
+      return canCreateDataDirectory(layout, host, { isBuilt, others })
+        ? []
+        : [{ code: 'DATA_MISSING', of: 'region', ...path }];
     case 'ours': {
       const found = describeOtherInstance(
         context,
@@ -117,7 +119,7 @@ export function listSpaceFindings(
 ): Message[] {
   const wanted = computeWantedBytes(postgres);
   return [
-    ...(readOnly ? [{ code: 'DATA_READ_ONLY', host, at } as const] : []),
+    ...(readOnly ? [{ code: 'DISK_READ_ONLY', host, at } as const] : []),
     ...(kind === 'tmpfs' || kind === 'ramfs' ? [{ code: 'DATA_IN_MEMORY', host, at } as const] : []),
     ...(/^(nfs|cifs|smb|fuse\.sshfs)/.test(kind) ? [{ code: 'DATA_ON_NETWORK', host, at, kind } as const] : []),
     ...(free < wanted

@@ -11,7 +11,9 @@ import { isSameLocale } from './hosts.ts';
 export function listDatabaseFindings({ spec }: RegionContext, host: string, found: HostFacts): Message[] {
   const missing = found.missingExtensions ?? [];
   return [
-    ...(missing.length === 0 ? [] : [{ code: 'EXTENSION_MISSING', host, extensions: missing.join(', ') } as const]),
+    ...(missing.length === 0
+      ? []
+      : [{ code: 'SOFTWARE_MISSING', host, part: 'extensions', names: missing.join(', ') } as const]),
     ...findEncodingOrLocaleMismatches(spec, found).map((one) => ({ code: 'DATABASE_DIFFERS', host, ...one }) as const),
   ];
 }

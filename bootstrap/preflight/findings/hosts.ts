@@ -63,11 +63,12 @@ function listHostNameFindings(host: string, found: string, { nodes }: RegionSpec
 }
 
 function buildMissingProgramsFinding(host: string, missing: readonly MissingSoftware[]): Message {
-  const programs = missing.map(({ what }) => what).join(', ');
+  const names = missing.map(({ what }) => what).join(', ');
   return {
-    code: 'HOST_PROGRAM_MISSING',
+    code: 'SOFTWARE_MISSING',
     host,
-    programs,
+    part: 'programs',
+    names,
     packages: listMissingPackages(missing).join(', ') || 'the packages that contain them',
   };
 }
@@ -134,8 +135,8 @@ function listPostgresPrerequisiteFindings(host: string, survey: Survey, { postgr
     survey.locales.length > 0 && !survey.locales.some((one) => isSameLocale(one, name));
   const missing = [...new Set(wanted)].filter(isMissing);
   return [
-    ...(installed && survey.postgresIds === undefined ? [{ code: 'NO_POSTGRES_USER', host } as const] : []),
-    ...missing.map((locale) => ({ code: 'LOCALE_MISSING', host, locale }) as const),
+    ...(installed && survey.postgresIds === undefined ? [{ code: 'NO_SUCH_USER', host } as const] : []),
+    ...missing.map((locale) => ({ code: 'SOFTWARE_MISSING', host, part: 'locale', names: locale }) as const),
   ];
 }
 

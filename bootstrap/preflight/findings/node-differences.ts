@@ -43,7 +43,7 @@ export function listNodeDifferenceFindings(
       return found === undefined ? [] : [{ code: 'VERSIONS_DIFFER', program, found }];
     }),
     ...(minor === undefined ? [] : [{ code: 'SERVERS_DIFFER', found: minor } as const]),
-    ...(glibc === undefined ? [] : [{ code: 'LIBRARIES_DIFFER', found: glibc } as const]),
+    ...(glibc === undefined ? [] : [{ code: 'COLLATIONS_DIFFER', found: glibc } as const]),
     ...(selinux === undefined ? [] : [{ code: 'SELINUX_DIFFERS', found: selinux } as const]),
     ...(ids === undefined ? [] : [{ code: 'IDS_DIFFER', found: ids } as const]),
     ...listSharedMachineIdFindings(surveys),

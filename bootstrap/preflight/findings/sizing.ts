@@ -49,7 +49,7 @@ function listMemoryFindings({ postgres }: RegionSpec, host: string, { memory, sw
 function listSystemSpaceNotes(host: string, { systemSpace }: Capacity): Message[] {
   return Object.entries(systemSpace)
     .filter(([, free]) => free < advisedSystemSpace)
-    .map(([at, free]) => ({ code: 'SYSTEM_SPACE_SHORT', host, at, free: formatSize(free) }));
+    .map(([at, free]) => ({ code: 'DISK_NEARLY_FULL', host, at, free: formatSize(free) }));
 }
 
 /**

@@ -41,9 +41,7 @@ export function listMoveFindings(context: RegionContext, facts: Facts): Message[
 function listEarlyFindings(context: RegionContext, facts: Facts, old: OldServer): Message[] {
   const slots = listNodeNames(context).map((node) => nameSlot(context.spec.region, node));
   if (context.move === 'cutover' || context.move === 'rehearse') return listCutoverFindings(context, facts, old, slots);
-  const unlimited: Message[] = old.limitsSlots
-    ? []
-    : [{ code: 'SOURCE_SLOTS_UNLIMITED', address: getLogin(context).address }];
+  const unlimited: Message[] = old.limitsSlots ? [] : [{ code: 'SLOTS_UNLIMITED', address: getLogin(context).address }];
   return [...unlimited, ...listPatroniSlotFindings(old, slots)];
 }
 

@@ -57,7 +57,7 @@ function addFollowerFacts({ request, context, hosts, sideEffects }: BootstrapRun
       return [on, await callNode(hosts, { on, seconds: 660 }, followerFactsCall, { login })];
     } catch (error) {
       if (!(error instanceof OperationalError)) throw error;
-      return { code: 'HOST_LOST', host: on, because: error.message };
+      return { code: 'UNREACHABLE', host: on, because: error.message };
     }
   };
   const collectFacts: SideEffects['collectFacts'] = async () => {

@@ -82,7 +82,7 @@ export function listPlaceFindings(
   );
   return [
     ...tablespaces.flatMap(({ chosen }, n): Message[] =>
-      places[n + 1]?.canHold === false ? [{ code: 'SOURCE_TABLESPACE_MISSING', host, location: chosen }] : [],
+      places[n + 1]?.canHold === false ? [{ code: 'TABLESPACE_MISSING', host, location: chosen }] : [],
     ),
     ...[...volumes].flatMap(([at, free]): Message[] => {
       const wanted = sizes.reduce((sum, size, n) => sum + (places[n]?.at === at ? size : 0), 0);

@@ -62,7 +62,9 @@ function listMissingExtensionAndLocaleFindings(host: string, source: SourceFacts
   return [
     ...(extensions.length === 0
       ? []
-      : [{ code: 'SOURCE_EXTENSION_MISSING', host, extensions: extensions.join(', ') } as const]),
-    ...locales.map((locale) => ({ code: 'SOURCE_LOCALE_MISSING', host, locale }) as const),
+      : [{ code: 'SOFTWARE_MISSING', host, part: 'extensions of the source', names: extensions.join(', ') } as const]),
+    ...locales.map(
+      (locale) => ({ code: 'SOFTWARE_MISSING', host, part: 'locale of the source', names: locale }) as const,
+    ),
   ];
 }

@@ -36,7 +36,7 @@ const servers: readonly Provocation[] = [
     here: 'hostname db9',
   },
   {
-    code: 'HOST_PROGRAM_MISSING',
+    code: 'SOFTWARE_MISSING',
     by: 'crm_diff is not there',
     says: 'db2: programs are missing: crm_diff',
     there: 'rm -f /usr/sbin/crm_diff',
@@ -82,7 +82,7 @@ const servers: readonly Provocation[] = [
     there: `rm /usr/lib/postgresql/15/bin/postgres; printf '#!/bin/sh\\necho postgres 15.1\\n' >/usr/lib/postgresql/15/bin/postgres; chmod 755 /usr/lib/postgresql/15/bin/postgres`,
   },
   {
-    code: 'LIBRARIES_DIFFER',
+    code: 'COLLATIONS_DIFFER',
     by: 'another glibc',
     says: 'the nodes have different versions of glibc, which sorts text: db1 2.36, db2 2.28',
     there: before('getconf', 'if [ "$1" = GNU_LIBC_VERSION ]; then echo glibc 2.28; else /usr/bin/getconf "$@"; fi'),
@@ -134,19 +134,19 @@ const servers: readonly Provocation[] = [
     there: 'usermod -u 4711 postgres',
   },
   {
-    code: 'LOCALE_MISSING',
+    code: 'SOFTWARE_MISSING',
     by: 'a locale that is not generated',
     says: 'db1: the locale de_AT.UTF-8 does not exist',
     file: [['postgres:\n', 'postgres:\n  locale: de_AT.UTF-8\n']],
   },
   {
-    code: 'FENCING_OPTION_UNKNOWN',
+    code: 'FENCING_OPTION_WRONG',
     by: 'usrename',
-    says: 'fence_vmware_soap has no option usrename; did you mean username?',
+    says: 'the option usrename of the fence device fencing is unknown to fence_vmware_soap (did you mean username?)',
     file: [['username:', 'usrename:']],
   },
   {
-    code: 'FENCING_FAILED',
+    code: 'FENCE_DEVICE_FAILED',
     by: 'no user name for the vCenter',
     says: 'db1: the fence device fencing does not answer this host: Failed: You have to set login name (asked for "dc1-db1-vm")',
   },
@@ -226,7 +226,7 @@ const networks: readonly Provocation[] = [
     here: 'umount /etc/machine-id 2>/dev/null || true; echo 0123456789abcdef0123456789abcdef >/etc/machine-id',
   },
   {
-    code: 'FENCING_UNKNOWN',
+    code: 'FENCING_MACHINE_WRONG',
     by: 'a machine that the vCenter has not',
     says: 'db1: the fence device fencing has no machine "absent" for db2; the device lists dc1-db1-vm, dc1-db2-vm',
     file: [[/db2: [^ ,}]*(?= })/, 'db2: absent']],
@@ -281,7 +281,7 @@ const foreign: readonly Provocation[] = [
 
 const disks: readonly Provocation[] = [
   {
-    code: 'DATA_READ_ONLY',
+    code: 'DISK_READ_ONLY',
     by: 'a volume mounted read-only',
     says: 'db2: /var/lib/postgresql, the location of the data, is mounted read-only',
     there: 'mount -t tmpfs -o ro,size=16m none /var/lib/postgresql',
@@ -353,7 +353,7 @@ const sizes: readonly Provocation[] = [
     says: 'the nodes have different sizes (processors and memory): db1 … and …, db2 1 and 512 MB',
   },
   {
-    code: 'SYSTEM_SPACE_SHORT',
+    code: 'DISK_NEARLY_FULL',
     by: '16 MB for the logs',
     says: 'db2: /var/log has only 16 MB free: on a full disk Pacemaker cannot write its configuration or its log',
     there: 'mount -t tmpfs -o size=16m none /var/log',
@@ -383,7 +383,7 @@ const marked: readonly Provocation[] = [
     file: [['fencing:\n', 'tls: { issue: internal }\nfencing:\n']],
   },
   {
-    code: 'HOST_DATA_MISSING',
+    code: 'DATA_MISSING',
     by: 'the first node has no data, the second has',
     says: 'db1: /var/lib/postgresql/15/main contains no instance, although the region has been built before',
   },
@@ -391,7 +391,7 @@ const marked: readonly Provocation[] = [
 
 const users: readonly Provocation[] = [
   {
-    code: 'NO_POSTGRES_USER',
+    code: 'NO_SUCH_USER',
     by: 'no user postgres',
     says: 'db2: the user postgres does not exist',
     there: "sed -i 's/^postgres:/pgold:/' /etc/passwd",
@@ -419,7 +419,7 @@ const plain: readonly Provocation[] = [
   {
     code: 'UNREACHABLE',
     by: 'no such user there',
-    says: 'db1: ssh failed: plain@10.77.0.11: Permission denied (publickey,password).',
+    says: 'db1: this host does not answer over ssh: plain@10.77.0.11: Permission denied (publickey,password).',
   },
 ];
 
@@ -429,13 +429,13 @@ const places: readonly Provocation[] = [
   {
     code: 'FENCING_OPTION_WRONG',
     by: 'ssl_insecure=maybe',
-    says: 'the fence device fencing has ssl_insecure=maybe, which must be of type boolean',
+    says: 'the option ssl_insecure of the fence device fencing is maybe, but must be of type boolean',
     file: [['ssl_insecure: 1', 'ssl_insecure: maybe']],
   },
   {
-    code: 'FENCING_OPTION_MISSING',
+    code: 'FENCING_OPTION_WRONG',
     by: 'no address of the vCenter',
-    says: 'the fence device fencing lacks the option ip, which fence_vmware_soap requires',
+    says: 'the option ip of the fence device fencing is missing, and fence_vmware_soap requires it',
     file: [[/ip: [\d.]+, /, '']],
   },
   {
@@ -463,7 +463,7 @@ const places: readonly Provocation[] = [
     file: [['postgres:\n', `postgres:\n  ${archive}\n`]],
   },
   {
-    code: 'SETTING_UNKNOWN',
+    code: 'SETTING_REFUSED',
     by: 'work_men',
     says: 'line …, column …: PostgreSQL 15 has no setting work_men (did you mean work_mem?)',
     file: [
@@ -479,7 +479,7 @@ const places: readonly Provocation[] = [
     says: 'line …, column …: PostgreSQL 15 refuses wal_buffers = 1 XB: invalid value for parameter "wal_buffers": "1 XB". Valid units…',
   },
   {
-    code: 'LIBRARY_MISSING',
+    code: 'SOFTWARE_MISSING',
     by: 'an extension that is not installed',
     says: 'db2: the library pg_cron of postgres.settings does not exist, and PostgreSQL would not start',
   },
@@ -550,7 +550,7 @@ const changed: readonly Provocation[] = [
     there: 'echo 10.9.1.8 app.example >>/etc/hosts',
   },
   {
-    code: 'EXTENSION_MISSING',
+    code: 'SOFTWARE_MISSING',
     by: 'an extension that no package has',
     says: 'db1: extensions of the region file are not installed: no_such',
     file: [
@@ -640,7 +640,7 @@ const restarted: readonly Provocation[] = [
 const appended = `sleep 1; echo "work_mem = 8MB" >>${data}/postgresql.conf; echo "log_connections = on" >>${data}/postgresql.conf`;
 const lines: readonly Provocation[] = [
   {
-    code: 'SETTING_CONFLICT',
+    code: 'SETTINGS_DRIFT',
     by: 'a later line with another value',
     says: `db1: ${data}/postgresql.conf line … sets work_mem = 8MB, and the region file sets 16MB (line …, column …); the line in ${data}/postgresql.conf is in effect`,
     here: appended,
@@ -743,7 +743,7 @@ export const ofSbd: readonly string[] = ['SBD_WATCHDOG', 'SBD_DISK', 'SBD_LATE']
 export const ofAdoption = [
   'ADOPT_ACCESS',
   'ADOPT_CHECK',
-  'ADOPT_MAINTENANCE',
+  'MAINTENANCE',
   'ADOPT_NO_CLUSTER',
   'ADOPT_PASSWORD',
   'ADOPT_SYNC',
@@ -788,8 +788,6 @@ export const ofUpgrade = [
  * test/suites/production/.
  */
 export const ofSources = [
-  'SOURCE_EXTENSION_MISSING',
-  'SOURCE_LOCALE_MISSING',
   'SOURCE_LIBRARY_MISSING',
   'SOURCE_UNREAD',
   'SETTINGS_CHANGE',
@@ -799,7 +797,7 @@ export const ofSources = [
   'SOURCE_DOWNTIME',
   'SOURCE_LEFT_BEHIND',
   'SOURCE_TO_CHECK',
-  'SOURCE_TABLESPACE_MISSING',
+  'TABLESPACE_MISSING',
   'SOURCE_SPACE_SHORT',
   'SOURCE_LOCKS_SHORT',
 ] as const;
@@ -827,11 +825,10 @@ export const ofBackups = [
   'REPOSITORY_KEY_NEW',
   'REPOSITORY_DOWN',
   'PGBACKREST_TOO_OLD',
-  'PGBACKREST_LACKS_FEATURE',
 ] as const;
 
 /** Findings about a move: provoked in test/unit/bootstrap/source/cutover/ and in the suite cutover. */
-export const ofMoves = ['MOVE_REFUSED', 'SOURCE_SLOTS_UNLIMITED', 'SOURCE_HAS_STANDBYS', 'SOURCE_UNSEEN'] as const;
+export const ofMoves = ['MOVE_REFUSED', 'SLOTS_UNLIMITED', 'SOURCE_HAS_STANDBYS', 'SOURCE_UNSEEN'] as const;
 
 /** Findings about `--replace`: provoked in replacement.ts. */
 export const ofReplacement = ['REPLACED_IS_MEMBER', 'REPLACED_WITHOUT_PRIMARY'] as const;
@@ -844,7 +841,6 @@ export const ofDefaults = [
   'KEY_MISSING',
   'BACKUP_UNDECIDED',
   'FENCING_CLEAR_TEXT',
-  'FENCING_STRANGER',
   'FENCE_TEST_ON_NODE',
   'FENCE_TEST_FOLLOWS',
 ] as const;
@@ -857,10 +853,10 @@ export const ofUnitTests = [
   'FIREWALL_DIFFERS',
   'SELINUX_DENIES_S3',
   'PLAN_CHANGED',
-  'ADOPT_CONSTRAINT',
+  'CONSTRAINTS_LEFT',
   'ADOPT_LAYOUT',
   'REPLICATION_SUPERUSER',
-  'CHAIN_EXPIRES',
+  'CERTIFICATE_EXPIRES',
   'QUORUM_ODD_NODES',
   'ROUND_TRIP_UNKNOWN',
   'WITNESSES_WITH_SITE',

@@ -43,15 +43,15 @@ export async function findMissingParts(move: Move): Promise<void> {
   await ask(move.from, 'vmdb_production', 'CREATE EXTENSION adminpack');
   const library = 'SOURCE_LIBRARY_MISSING: db1: the source preloads the library adminpack, …';
   const all = [
-    'SOURCE_EXTENSION_MISSING: db1: extensions of the source are not installed: adminpack (in vmdb_production). …',
-    'SOURCE_LOCALE_MISSING: db1: the locale de_AT.UTF-8 of the source does not exist…',
+    'SOFTWARE_MISSING: db1: extensions of the source are not installed: adminpack (in vmdb_production). …',
+    'SOFTWARE_MISSING: db1: the locale de_AT.UTF-8 of the source does not exist…',
     library,
   ];
   expectMessages(await errors(dumped(move)), all);
   expectMessages(await errors(upgraded(move)), all);
   const file = join(root, 'vmdb.dump');
   await must(asService(`${bindir}/pg_dump`, '-h', root, '-p', String(port), '-Fc', '-f', file, 'vmdb_production'));
-  expectMessages(await errors({ dump_file: file }), ['SOURCE_EXTENSION_MISSING: …installed: adminpack. …']);
+  expectMessages(await errors({ dump_file: file }), ['SOFTWARE_MISSING: …installed: adminpack. …']);
   await stopSource(move);
   expectMessages(await errors(upgraded(move)), [library]);
 }

@@ -33,7 +33,7 @@ async function breakAndMendStream(old: OldServer): Promise<void> {
 
 async function followAndMove(old: OldServer): Promise<void> {
   const { stage } = old;
-  expectText(await expectCfha(stage, 2, 'bootstrap'), /SOURCE_SLOTS_UNLIMITED/);
+  expectText(await expectCfha(stage, 2, 'bootstrap'), /SLOTS_UNLIMITED/);
   await limitSlots(old);
   const seconds = await moveWhileWriting(old, async () => {
     await expectCfha(stage, 0, 'bootstrap');

@@ -45,11 +45,14 @@ async function refuseTestOnNode(bare: Stage): Promise<void> {
 export async function refuseWrongFencing(bare: Stage): Promise<void> {
   await refuseClearText(bare);
   await refuseTestOnNode(bare);
-  assert.match(await expectExit(swapMachines(bare), 2, 'bootstrap'), /FENCING_STRANGER: db1[^]*FENCING_STRANGER: db2/);
+  assert.match(
+    await expectExit(swapMachines(bare), 2, 'bootstrap'),
+    /FENCING_MACHINE_WRONG: db1[^]*FENCING_MACHINE_WRONG: db2/,
+  );
 
   await expectExit(bare, 0, 'bootstrap');
   await untilStatus(bare, 0, /Fencing: +machines compared/);
-  assert.match(await expectExit(swapMachines(bare), 2, 'apply', '--yes'), /FENCING_STRANGER/);
+  assert.match(await expectExit(swapMachines(bare), 2, 'apply', '--yes'), /FENCING_MACHINE_WRONG/);
 
   // This agent tells no UUID.
   const untold = edit(bare, 'fence_vmware_soap', 'fence_vmware_rest');

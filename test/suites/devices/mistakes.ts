@@ -31,7 +31,7 @@ export async function mistakeBoards(scene: Scene): Promise<void> {
   folder.set({ ...placeBoards(2, 1), 'fencing.devices.0.options.cipher': undefined });
   assert.match(await folder.expectExit(2, 'bootstrap region.yaml'), /FENCING_SLOW_ANSWER/);
   folder.set({ 'fencing.devices.0.options.cipher': 3 });
-  assert.match(await folder.expectExit(1, 'bootstrap region.yaml'), /swapped in ip of ipmilan-2[^]*FENCE_TEST_FAILED/);
+  assert.match(await folder.expectExit(1, 'bootstrap region.yaml'), /swapped in ip of ipmilan-2[^]*FENCE_DRILL_FAILED/);
   assert.deepEqual(rack.cuts, []);
   await awaitStatus(scene, 3, failedDrill);
   await apply(scene, placeBoards(1, 2));
@@ -92,7 +92,7 @@ export async function changeSecretOption(scene: Scene): Promise<void> {
   await awaitStatus(scene, 0);
   await fenceStandby();
   folder.write('account', 'renamed');
-  assert.match(await folder.expectExit(2, 'apply region.yaml --yes'), /FENCING_FAILED/);
+  assert.match(await folder.expectExit(2, 'apply region.yaml --yes'), /FENCE_DEVICE_FAILED/);
   await renameBoardAccount(stage, 'renamed');
   await apply(scene, {});
   // The manual's last step, for a monitor that has met the new account with the former name.

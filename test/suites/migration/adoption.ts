@@ -130,7 +130,7 @@ const refused: Step<Stage> = {
     const standby = stage.otherThan(primaryOf(await untilHealthy(stage, 90)) ?? '');
     await expectRefusal(stage, ['ADOPT_NO_CLUSTER'], { change: (text) => text.replace('region: dc1', 'region: dc9') });
     await shell(stage, standby, 'crm_attribute --name maintenance-mode --update true');
-    await expectRefusal(stage, ['ADOPT_MAINTENANCE'], {});
+    await expectRefusal(stage, ['MAINTENANCE'], {});
     await shell(stage, standby, 'crm_attribute --name maintenance-mode --delete');
     // Without management Pacemaker does not restart PostgreSQL for the changed parameter; the virtual IP stops for a
     // while.

@@ -312,7 +312,7 @@ async function withoutRoom(stage: Stage): Promise<void> {
   execFileSync('sh', ['-c', 'chown root "$1"; chmod 755 "$1"', 'sh', join(from.volumes, 'fast')]);
   expectNotes(await move.preflight(), [
     /^SOURCE_SPACE_SHORT: db1: .*s1 has 16.* free, but the data of the source need \d/,
-    /^SOURCE_TABLESPACE_MISSING: db1: .*fast\/region-dc1/,
+    /^TABLESPACE_MISSING: db1: .*fast\/region-dc1/,
   ]);
 }
 

@@ -46,6 +46,6 @@ export const fenceAgentCases = [
   ),
   defineCase('an example with a misspelled option of its fence agent would be found', 'release', () => {
     const problems = judgeExample(examples[0]?.[2]?.replace('username', 'usrname') ?? '');
-    return unless(problems.join().includes('FENCING_OPTION_UNKNOWN'), `found: ${problems.join()}`);
+    return unless(problems.join().includes('FENCING_OPTION_WRONG'), `found: ${problems.join()}`);
   }),
 ];

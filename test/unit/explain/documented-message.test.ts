@@ -31,7 +31,7 @@ Runbook:     docs/messages.md#FORMER_PRIMARY_LOCKED
   });
 
   it('prints the messages of bootstrap and of the checks, too', () => {
-    expect(explain('UNREACHABLE').out).toContain('ssh failed: <because>');
+    expect(explain('UNREACHABLE').out).toContain('does not answer over ssh: <because>');
     expect(explain('NEEDRESTART').out).toMatch(/^NEEDRESTART\n\nText: +needrestart may restart /);
   });
 

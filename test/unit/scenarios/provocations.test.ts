@@ -24,7 +24,7 @@ import {
 } from '../../harness/bootstrap/provocations.ts';
 
 describe('what the preflight may find', () => {
-  it('is provoked on the testbed, each once', () => {
+  it('is provoked on the testbed', () => {
     const provoked = [
       ...provocations.flatMap(({ all }) => all.map(({ code }) => code)),
       ...ofBackups,
@@ -46,7 +46,7 @@ describe('what the preflight may find', () => {
       ...ofConfiguration,
       ...ofUpgrade,
     ];
-    expect(provoked.toSorted()).toEqual(
+    expect([...new Set(provoked)].toSorted()).toEqual(
       Object.keys({ ...preflightErrors, ...preflightWarnings, ...preflightNotes }).toSorted(),
     );
   });

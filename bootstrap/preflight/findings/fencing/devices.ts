@@ -1,5 +1,6 @@
 // Findings about fence devices: invalid options, missing machines, and a missing delay that lets two nodes fence each
 // other.
+import { formatSuggestion } from '../../../../lib/config-file/values.ts';
 import { findClosestWord } from '../../../../lib/host/did-you-mean.ts';
 import { hideSecretsInSetting } from '../../../../lib/host/log.ts';
 import { getOwn } from '../../../../lib/own-property.ts';
@@ -57,8 +58,8 @@ function listUnstorableValueFindings(
     ([option, given]): Message[] => {
       const storable = describeStorableValue(given, version);
       if (storable === undefined) return [];
-      const expected = `${storable}, because Pacemaker ${version} cannot store it otherwise`;
-      return [{ code: 'FENCING_OPTION_WRONG', device, option, value: hideSecretsInSetting(option, given), expected }];
+      const problem = `is ${hideSecretsInSetting(option, given)}, but must be ${storable}, because Pacemaker ${version} cannot store it otherwise`;
+      return [{ code: 'FENCING_OPTION_WRONG', device, option, problem }];
     },
   );
 }
@@ -98,25 +99,19 @@ function listOptionFindings(
     ({ name, required, deprecated, obsoletes }) =>
       required && !deprecated && !automaticOptionPattern.test(name) && !has(name) && !has(obsoletes ?? ''),
   );
+  const findProblem = (option: string, value: string): string | undefined => {
+    const known = metadata.options.find(({ name }) => name === option);
+    if (known === undefined)
+      return `is unknown to ${agent}${formatSuggestion(findClosestWord(option.replaceAll('-', '_'), names))}`;
+    const expected = describeExpectedValue(known, value);
+    return expected === undefined ? undefined : `is ${value}, but must be ${expected}`;
+  };
   return [
-    ...own.flatMap(([option, value]): Message[] => {
-      const known = metadata.options.find(({ name }) => name === option);
-      if (known === undefined) {
-        const meant = findClosestWord(option.replaceAll('-', '_'), names);
-        return [
-          {
-            code: 'FENCING_OPTION_UNKNOWN',
-            agent,
-            option,
-            near: meant === undefined ? '' : `; did you mean ${meant}?`,
-          },
-        ];
-      }
-      const expected = describeExpectedValue(known, value);
-      return expected === undefined ? [] : [{ code: 'FENCING_OPTION_WRONG', device, option, value, expected }];
-    }),
-    ...missing.map(({ name }): Message => ({ code: 'FENCING_OPTION_MISSING', device, agent, option: name })),
-  ];
+    ...own.map(([option, value]) => ({ option, problem: findProblem(option, value) })),
+    ...missing.map(({ name }) => ({ option: name, problem: `is missing, and ${agent} requires it` })),
+  ].flatMap(({ option, problem }) =>
+    problem === undefined ? [] : { code: 'FENCING_OPTION_WRONG', device, option, problem },
+  );
 }
 
 /** Judges what the fence devices have answered to this host. */
@@ -146,14 +141,17 @@ function listFailedAnswers(context: RegionContext, host: string, answers: readon
   return answers
     .filter(({ code }) => code !== 0)
     .flatMap(({ device, node, plug: machine, code, output, listed }): Message[] => {
-      const about = { host, device, node, machine };
       if (code === powerOffExitCode && node !== '')
-        return disks.some(({ id }) => id === device) ? [] : [{ code: 'FENCING_MACHINE_OFF', ...about }];
-      if (listed.length > 0 && !listed.includes(machine))
-        return [{ code: 'FENCING_UNKNOWN', ...about, found: listed.slice(0, 10).join(', ') }];
+        return disks.some(({ id }) => id === device)
+          ? []
+          : [{ code: 'FENCING_MACHINE_OFF', host, device, node, machine }];
+      if (listed.length > 0 && !listed.includes(machine)) {
+        const problem = `has no machine "${machine}" for ${node}; the device lists ${listed.slice(0, 10).join(', ')}`;
+        return [{ code: 'FENCING_MACHINE_WRONG', host, device, problem }];
+      }
       const cause = summariseAgentError(output, listSecrets(context)) ?? describeExitCode(code);
       const because = node === '' ? cause : `${cause} (asked for "${machine}")`;
-      return [{ code: 'FENCING_FAILED', host, device, because }];
+      return [{ code: 'FENCE_DEVICE_FAILED', host, device, because }];
     });
 }
 

@@ -25,10 +25,11 @@ export function listHazardFindings(devices: readonly FenceDevice[]): Message[] {
       machine,
       nodes: nodes.join(' and '),
     })),
-    ...listUnsafeOptions(devices.map(toPacemakerDevice)).map(({ safe, because, ...found }): Message => ({
+    ...listUnsafeOptions(devices.map(toPacemakerDevice)).map(({ device, option, value, safe, because }): Message => ({
       code: 'FENCING_OPTION_WRONG',
-      ...found,
-      expected: `${safe}, because ${because}`,
+      device,
+      option,
+      problem: `is ${value}, but must be ${safe}, because ${because}`,
     })),
   ];
 }

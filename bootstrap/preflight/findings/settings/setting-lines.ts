@@ -27,7 +27,7 @@ export function listSettingLineFindings(context: RegionContext, facts: Facts, lo
         error,
       })),
       ...conflicts.filter(stays).map(({ file, line, name, value, wanted }): Message => ({
-        code: 'SETTING_CONFLICT',
+        code: 'SETTINGS_DRIFT',
         host,
         file,
         line,

@@ -23,7 +23,7 @@ export function listSettingFindings(
   return [
     ...[...refused.values()].map((one) => buildRefusedSettingFinding(context, one, { known, locateKey })),
     ...Object.entries(answers).flatMap(([host, { missingLibraries }]) =>
-      missingLibraries.map((library): Message => ({ code: 'LIBRARY_MISSING', host, library })),
+      missingLibraries.map((library): Message => ({ code: 'SOFTWARE_MISSING', host, part: 'library', names: library })),
     ),
   ];
 }
@@ -33,15 +33,9 @@ function buildRefusedSettingFinding(
   { name, error }: SettingCheckResult['refused'][number],
   { known, locateKey }: { readonly known: readonly string[]; readonly locateKey: LocateKey },
 ): Message {
-  const [at, version] = [locateKey(`postgres.settings.${name}`), String(layout.version)];
-  if (!error.startsWith('unrecognized configuration parameter'))
-    return {
-      code: 'SETTING_REFUSED',
-      at,
-      setting: name,
-      value: getOwn(spec.postgres.settings, name) ?? '',
-      version,
-      error,
-    };
-  return { code: 'SETTING_UNKNOWN', at, setting: name, version, near: formatSuggestion(findClosestWord(name, known)) };
+  const problem = error.startsWith('unrecognized configuration parameter')
+    ? `has no setting ${name}${formatSuggestion(findClosestWord(name, known))}`
+    : `refuses ${name} = ${getOwn(spec.postgres.settings, name) ?? ''}: ${error}`;
+  const at = locateKey(`postgres.settings.${name}`);
+  return { code: 'SETTING_REFUSED', at, setting: name, version: String(layout.version), problem };
 }

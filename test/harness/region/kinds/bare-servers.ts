@@ -43,7 +43,7 @@ async function play(stage: Stage): Promise<void> {
     return { code, text: stdout + stderr };
   };
   writeFileSync(path, stage.region.text);
-  await expectRefusal(stage, () => run(), [/HOST_PROGRAM_MISSING/, /NO_SERVER/, /packages: install/]);
+  await expectRefusal(stage, () => run(), [/SOFTWARE_MISSING.*programs are missing/, /NO_SERVER/, /packages: install/]);
 
   const install = (postgres: string) =>
     stage.region.text.replace('postgres:\n', `packages: install\npostgres:\n${postgres}`);
@@ -51,7 +51,7 @@ async function play(stage: Stage): Promise<void> {
   const blocked = await run('--plan');
   expect(blocked.code === 2 && blocked.text.includes('CLOCK_NOT_KEPT'), `another finding:\n${blocked.text}`);
   expect(
-    !/HOST_PROGRAM_MISSING|NO_SERVER|FENCING(?!_UNCHECKED_TLS)/.test(blocked.text),
+    !/SOFTWARE_MISSING.*programs are missing|NO_SERVER|FENCING(?!_UNCHECKED_TLS)/.test(blocked.text),
     `cfha would install these:\n${blocked.text}`,
   );
 

@@ -5,9 +5,9 @@ import { expectBootstrap, withRegionFile } from '../../../harness/region/stage.t
 import type { RegionCase } from '../../../harness/suite/on-testbed.ts';
 
 const mistakes = [
-  ['username: cfha', 'username: chfa', /FENCING_FAILED/],
-  ['vcenter.password', 'replicator.password', /FENCING_FAILED/],
-  ['db2-vm', 'db2-mv', /FENCING_UNKNOWN/],
+  ['username: cfha', 'username: chfa', /FENCE_DEVICE_FAILED/],
+  ['vcenter.password', 'replicator.password', /FENCE_DEVICE_FAILED/],
+  ['db2-vm', 'db2-mv', /FENCING_MACHINE_WRONG/],
 ] as const;
 
 export const changedDeviceRefused: RegionCase = {

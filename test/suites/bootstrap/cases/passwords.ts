@@ -46,7 +46,7 @@ async function refusesWrong(stage: Stage): Promise<void> {
   writeFileSync(path, stage.region.text.replace(stage.region.passwords.vcenter.file, 'wrong.password'));
   const watch = watchCommandLines([wrong]);
   const { code, stdout, stderr } = await stage.on('admin', [stage.cfha, 'bootstrap', path]).finally(() => watch.stop());
-  expect(code === 2 && stderr.includes('FENCING_FAILED'), `not refused: exit code ${code}\n${stdout}${stderr}`);
+  expect(code === 2 && stderr.includes('FENCE_DEVICE_FAILED'), `not refused: exit code ${code}\n${stdout}${stderr}`);
   expect(!(stdout + stderr).includes(wrong) && watch.stop().length === 0, 'the wrong password is printed');
   stage.say(
     stderr

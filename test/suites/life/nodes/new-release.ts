@@ -11,7 +11,7 @@ import { expectChange, expectRefusal, expectVotes } from './members.ts';
 
 /** Neither release has this version, so all nodes get the same build. */
 const major = 16;
-const acceptAll = ['--accept', 'SYSTEMS_DIFFER', 'VERSIONS_DIFFER', 'LIBRARIES_DIFFER'];
+const acceptAll = ['--accept', 'SYSTEMS_DIFFER', 'VERSIONS_DIFFER', 'COLLATIONS_DIFFER'];
 
 async function prepareMachines(bare: Stage): Promise<Stage> {
   for (const [n, node] of bare.nodes.entries()) {
@@ -35,7 +35,7 @@ async function replaceNodes(all: Stage, follow: Follow): Promise<void> {
   const change = (heading: string, stage: Stage, switchovers = 0): Promise<void> =>
     expectChange(stage, { undisturbed: [stage.nodes[0]], switchovers, work: () => follow(heading) });
   const withReader = editNodes(all, ['db1', 'db2', 'db3'], 'db3');
-  await expectRefusal(withReader, 'LIBRARIES_DIFFER');
+  await expectRefusal(withReader, 'COLLATIONS_DIFFER');
   await change('Add a new node as a reader', withReader);
   await follow('Test the collations');
   await change('Replace the standby', editNodes(all, ['db1', 'db3']));

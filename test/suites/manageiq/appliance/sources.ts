@@ -95,7 +95,7 @@ async function withRepmgr(world: World): Promise<void> {
   await sql(appliance, "create extension tcn; update pg_extension set extname = 'repmgr' where extname = 'tcn'");
   const source = { dump: appliance.login };
   const preflight = async (): Promise<string> => (await inspect({ from: region, to: region }, source)).join('\n');
-  assert.match(await preflight(), /SOURCE_EXTENSION_MISSING.*DROP EXTENSION.*needs no repmgr/);
+  assert.match(await preflight(), /SOFTWARE_MISSING.*DROP EXTENSION.*needs no repmgr/);
   await sql(appliance, 'drop extension repmgr');
   assert.doesNotMatch(await preflight(), /_MISSING/);
   await buildRegion(

@@ -61,10 +61,10 @@ async function probeMachines(release: Release): Promise<void> {
       [],
     );
     assert.deepEqual(await probe(release, { hosts: { db1: 'absent', db2: oldCopy.name } }, password), [
-      'FENCING_UNKNOWN',
+      'FENCING_MACHINE_WRONG',
       'FENCING_MACHINE_OFF',
     ]);
-    assert.deepEqual(await probe(release, { hosts }, 'wrong'), ['FENCING_FAILED']);
+    assert.deepEqual(await probe(release, { hosts }, 'wrong'), ['FENCE_DEVICE_FAILED']);
   });
   assert.deepEqual(tasks, []);
 }

@@ -147,7 +147,7 @@ async function raiseLimit(pair: Pair, keys: Keys): Promise<void> {
 /** As if the volumes of both sites were not mounted. */
 async function hideData(pair: Pair): Promise<void> {
   for (const node of ['db1', 'db2']) await pair.sh(node, `systemctl stop cfha-postgresql; mv ${data} ${data}.away`);
-  await expectRun(pair, { code: 2, says: 'SITE_DATA_MISSING: db1' });
+  await expectRun(pair, { code: 2, says: 'DATA_MISSING: db1' });
   await pair.sh('db1', `test ! -e ${data}`);
 }
 

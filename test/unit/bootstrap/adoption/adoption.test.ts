@@ -141,7 +141,7 @@ describe('the preflight of cfha adopt', () => {
     const hosts = await builtByHand();
     hosts.configure({ constraintIds: ['order-1', 'cli-prefer-postgresql-clone'] });
     expect(listAdoptionFindings(adopting, hosts.facts, true)).toEqual([
-      { code: 'ADOPT_CONSTRAINT', id: 'cli-prefer-postgresql-clone' },
+      { code: 'CONSTRAINTS_LEFT', id: 'cli-prefer-postgresql-clone' },
     ]);
   });
 
@@ -225,7 +225,7 @@ describe('the preflight of cfha adopt', () => {
     hosts.configure({ properties: { 'maintenance-mode': 'on' } });
     for (const from of [adopting, releasing])
       expect(listAdoptionFindings(from, hosts.facts, true)).toEqual([
-        { code: 'ADOPT_MAINTENANCE', command: 'cfha migrate postgresql --yes' },
+        { code: 'MAINTENANCE', command: 'cfha migrate postgresql --yes' },
       ]);
   });
 

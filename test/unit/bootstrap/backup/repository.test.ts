@@ -103,8 +103,8 @@ test('a restore from a repository without the stanza is refused', async () => {
 test('PostgreSQL 19 needs pgBackRest 2.59', () => expect(findNeededRelease('pgBackRest 2.58.0', 19)).toBe('2.59'));
 
 test.each([
-  ['2.45', { bucket: 'backups.example.com' }, { code: 'PGBACKREST_LACKS_FEATURE', needed: '2.58' }],
-  ['2.45', { endpoint: '192.0.2.7:9000' }, { code: 'PGBACKREST_LACKS_FEATURE', needed: '2.53' }],
+  ['2.45', { bucket: 'backups.example.com' }, { code: 'PGBACKREST_TOO_OLD', needed: '2.58' }],
+  ['2.45', { endpoint: '192.0.2.7:9000' }, { code: 'PGBACKREST_TOO_OLD', needed: '2.53' }],
   ['2.58', { bucket: 'backups.example.com' }, { code: 'REPOSITORY_UNUSABLE' }],
 ])('an error of pgBackRest %s with %j names the needed release, if there is one', async (release, keys, finding) => {
   const stdout = JSON.stringify({ answer: { release: `pgBackRest ${release}`, output: 'ERROR: [032]: not valid' } });

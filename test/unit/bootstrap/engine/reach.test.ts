@@ -205,7 +205,7 @@ describe('a goal that its commands do not reach', () => {
     const healthy = listGoals(context)
       .filter((goal) => goal.id === 'region/healthy')
       .map((goal) => ({ ...goal, lacks: () => ['a standby'] }));
-    const lost = { code: 'HOST_LOST', host: 'db2', because: 'timeout' } as const;
+    const lost = { code: 'UNREACHABLE', host: 'db2', because: 'timeout' } as const;
     const startedAt = hosts.seconds();
     hosts.collectFacts = () =>
       (hosts.seconds() - startedAt < 10 ? Promise.resolve({ lost }) : Promise.resolve({ facts: hosts.facts })) as never;

@@ -140,8 +140,8 @@ describe('packages', () => {
       { spec, arch: 'x64' },
     );
     expect(finding).toMatchObject({
-      code: 'HOST_PROGRAM_MISSING',
-      programs: 'crm_diff',
+      code: 'SOFTWARE_MISSING',
+      names: 'crm_diff',
       packages: 'pacemaker-cli-utils',
     });
   });

@@ -5,7 +5,14 @@ import { discardingLog } from '../../../../lib/host/log.ts';
 import { createPrinter } from '../../../../bootstrap/engine/output/printer.ts';
 import { reportOutcome } from '../../../../bootstrap/engine/output/run-result.ts';
 import type { BootstrapRunContext } from '../../../../bootstrap/request.ts';
-import { messageTexts, formatMessage, type Message } from '../../../../region/messages.ts';
+import {
+  describeAcceptableCode,
+  messageTexts,
+  formatMessage,
+  retiredAcceptableCodes,
+  translateAcceptedCode,
+  type Message,
+} from '../../../../region/messages.ts';
 import { createVerifier, matchesVerifier } from '../../../../lib/postgres/sql/password-verifier.ts';
 import { formatNewAccessFile } from '../../../../region/access/region-rules.ts';
 import { formatServerSettings } from '../../../../bootstrap/server/server-settings.ts';
@@ -89,7 +96,7 @@ describe('files of the server', () => {
 });
 
 const vipUsed: Message = { code: 'VIP_USED', host: 'db1', address: '10.77.0.100' };
-const named = new Proxy({}, { get: (_, name) => `<${String(name)}>` });
+const named = new Proxy({}, { get: (_, name) => (name === 'part' ? 'programs' : `<${String(name)}>`) });
 
 describe('every message', () => {
   it.each(Object.entries(messageTexts))('%s has a problem and a remedy', (_, text) => {
@@ -100,6 +107,17 @@ describe('every message', () => {
 
   it('starts with its host', () => {
     expect(formatMessage(vipUsed).says).toMatch(/^db1: /);
+  });
+});
+
+describe('a retired code that can be accepted', () => {
+  it('shares its successor with no other code, so its acceptance covers no further risk', () => {
+    const successors = retiredAcceptableCodes.flatMap(translateAcceptedCode);
+    expect(successors).toEqual([...new Set(successors)]);
+  });
+
+  it('is answered with its present name in --accept', () => {
+    expect(describeAcceptableCode('LIBRARIES_DIFFER')).toBe('COLLATIONS_DIFFER, the present name of that code');
   });
 });
 

@@ -44,7 +44,7 @@ describe('a host', () => {
     ['with a name of its own', { name: 'db9' }, ['NAME_DIFFERS']],
     ['of another kind', { machine: 'aarch64' }, ['MACHINE_DIFFERS']],
     ['with cfha 1.2.0', { tooOldCfha: '1.2.0 (commit 0a1b)' }, ['CFHA_TOO_OLD']],
-    ['without programs', { programs: ['pcs'] }, ['HOST_PROGRAM_MISSING']],
+    ['without programs', { programs: ['pcs'] }, ['SOFTWARE_MISSING']],
     ['of another family', { family: 'other', system: 'arch ' }, ['SYSTEM_UNKNOWN']],
     ['with a pcs of EL 7', { versions: { ...aSurvey.versions, pcs: '0.9.169' } }, ['SYSTEM_TOO_OLD']],
     ['with a pcs of EL 8.3', { versions: { ...aSurvey.versions, pcs: '0.10.6' } }, ['SYSTEM_TOO_OLD']],
@@ -55,8 +55,8 @@ describe('a host', () => {
     ['whose clock is not synchronised', { clockSynchronised: false }, ['CLOCK_NOT_KEPT']],
     ['that cannot tell whether its clock is kept', { clockSynchronised: undefined }, []],
     ['without a watchdog', { watchdog: false }, ['WATCHDOG_NONE']],
-    ['without the locale', { locales: ['C', 'de_DE.utf8'] }, ['LOCALE_MISSING']],
-    ['without its server’s user', { postgresIds: undefined }, ['NO_POSTGRES_USER']],
+    ['without the locale', { locales: ['C', 'de_DE.utf8'] }, ['SOFTWARE_MISSING']],
+    ['without its server’s user', { postgresIds: undefined }, ['NO_SUCH_USER']],
     ['without server and user', { postgresIds: undefined, servers: {} }, []],
     ['with AppArmor', { apparmor: ['/usr/lib/postgresql/15/bin/postgres (enforce)'] }, ['APPARMOR_ENFORCES']],
     ['in FIPS mode', { fips: true }, ['FIPS_MODE']],
@@ -66,7 +66,7 @@ describe('a host', () => {
     [
       'wrong in every way',
       { root: false, name: 'x', machine: 'ppc', programs: [] },
-      ['NOT_ROOT', 'NAME_DIFFERS', 'MACHINE_DIFFERS', 'HOST_PROGRAM_MISSING'],
+      ['NOT_ROOT', 'NAME_DIFFERS', 'MACHINE_DIFFERS', 'SOFTWARE_MISSING'],
     ],
   ])('%s', (_, changes, expected) => {
     expect(codes('db1', { ...complete, ...changes })).toEqual(expected);
@@ -101,7 +101,7 @@ describe('two hosts', () => {
     ['with two Pacemakers', { versions: { ...aSurvey.versions, pacemaker: '2.1.6' } }, ['VERSIONS_DIFFER']],
     ['of which one lacks a program', { versions: {} }, []],
     ['with two minor versions', { serverVersions: { 15: '15.3' } }, ['SERVERS_DIFFER']],
-    ['with two versions of glibc', { glibc: '2.28' }, ['LIBRARIES_DIFFER']],
+    ['with two versions of glibc', { glibc: '2.28' }, ['COLLATIONS_DIFFER']],
     ['of which one has SELinux', { selinux: 'permissive' }, ['SELINUX_DIFFERS']],
     ['with two ids of postgres', { postgresIds: '105:111' }, ['IDS_DIFFER']],
     ['that are copies of one machine', { machineId: 'a1' }, ['MACHINE_ID_SHARED']],
@@ -113,9 +113,9 @@ describe('two hosts', () => {
     const wanted = aSpec({
       fencing: { ...spec.fencing, options: { ip: '10.77.0.1', username: 'x', usrename: 'x', pcmk_delay_max: '5s' } },
     });
-    expect(alike({}, wanted)).toEqual(['FENCING_OPTION_UNKNOWN']);
+    expect(alike({}, wanted)).toEqual(['FENCING_OPTION_WRONG']);
     expect(listNodeDifferenceFindings(wanted, [{ ...complete, host: 'db1' }], 15)).toContainEqual(
-      expect.objectContaining({ option: 'usrename', near: '; did you mean username?' }),
+      expect.objectContaining({ option: 'usrename', problem: expect.stringContaining('did you mean username?') }),
     );
   });
 
@@ -176,8 +176,8 @@ describe('bare hosts', () => {
       ['db2 HOST_FOREIGN_DATA'],
     ],
     ['a mount point', { data: { state: 'mount' } }, ['db2 DATA_IS_MOUNT']],
-    ['data of another region', { data: { ...ours, region: 'dc2' } }, ['db1 HOST_DATA_MISSING', 'db2 DATA_OF_OTHER']],
-    ['data that the first node has not', { data: ours }, ['db1 HOST_DATA_MISSING']],
+    ['data of another region', { data: { ...ours, region: 'dc2' } }, ['db1 DATA_MISSING', 'db2 DATA_OF_OTHER']],
+    ['data that the first node has not', { data: ours }, ['db1 DATA_MISSING']],
     ['a name that means another host', { names: { db1: ['10.9.9.9'] } }, ['db2 NAME_ELSEWHERE']],
     ['its own name as 127.0.1.1', { names: { db2: ['127.0.1.1'] } }, ['db2 NAME_IS_LOOPBACK']],
     ['another address than the file says', { addresses: ['127.0.0.1', '10.9.9.9'] }, ['db2 ADDRESS_ELSEWHERE']],
@@ -199,14 +199,14 @@ describe('bare hosts', () => {
       [],
     ],
     ['a full disk', { space: { ...room, free: 2 ** 20 } }, ['db2 SPACE_SHORT']],
-    ['a read-only disk', { space: { ...room, readOnly: true } }, ['db2 DATA_READ_ONLY']],
+    ['a read-only disk', { space: { ...room, readOnly: true } }, ['db2 DISK_READ_ONLY']],
     ['data in memory', { space: { ...room, kind: 'tmpfs' } }, ['db2 DATA_IN_MEMORY']],
     ['data in the network', { space: { ...room, kind: 'nfs4' } }, ['db2 DATA_ON_NETWORK']],
     ['a port that is taken', { portUsed: true }, ['db2 PORT_USED']],
     [
       'a fence device that does not answer',
       { fencing: [{ device: 'fencing', node: 'db1', plug: 'vm', code: 1, output: 'login', listed: [], seconds: 0 }] },
-      ['db2 FENCING_FAILED'],
+      ['db2 FENCE_DEVICE_FAILED'],
     ],
   ])('with %s', (_, probe, expected) => {
     expect(findings({}, probe)).toEqual(expected);
@@ -313,7 +313,7 @@ describe('a region', () => {
   it('is not built again if a node has left it or lost its data', async () => {
     expect(findings({ corosync: undefined, data: { state: 'absent' } }, {}, { begin: await made() })).toEqual([
       'db2 CLUSTER_INCOMPLETE',
-      'db2 HOST_DATA_MISSING',
+      'db2 DATA_MISSING',
     ]);
   });
 

@@ -42,7 +42,7 @@ describe('settings that an administrator has written', () => {
     ];
     expect(found(...lines)).toEqual([
       expect.objectContaining({
-        code: 'SETTING_CONFLICT',
+        code: 'SETTINGS_DRIFT',
         file: '/data/postgresql.auto.conf',
         line: 3,
         found: '8MB',
@@ -57,7 +57,7 @@ describe('settings that an administrator has written', () => {
       line('postgresql.auto.conf:3', one, { last: true }),
     );
     expect(found(...lines)).toMatchObject([
-      { code: 'SETTING_CONFLICT', setting: 'wal_log_hints', wanted: 'on' },
+      { code: 'SETTINGS_DRIFT', setting: 'wal_log_hints', wanted: 'on' },
       { code: 'SETTINGS_BY_HAND', settings: 'wal_keep_size (line 3)' },
     ]);
   });

@@ -62,7 +62,7 @@ describe('the size of a node', () => {
 
   it('gives only notes if the region file states no demand', () => {
     const found = listFindings({}, { processors: 1, memory: GB / 2, systemSpace: { '/': GB / 2 }, device: GB });
-    expect(found.map(({ code }) => code)).toEqual(['PROCESSORS_FEW', 'MEMORY_TIGHT', 'SYSTEM_SPACE_SHORT']);
+    expect(found.map(({ code }) => code)).toEqual(['PROCESSORS_FEW', 'MEMORY_TIGHT', 'DISK_NEARLY_FULL']);
     expect(found.every(isNote)).toBe(true);
   });
 

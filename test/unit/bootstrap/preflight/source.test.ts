@@ -119,8 +119,8 @@ describe('the content of a source', () => {
     const offers = { db1: complete, db2: { missingExtensions: ['pglogical'], locales: ['C'] } };
     const found = listSourceContentFindings(contextWith({ source: { dump: server } }), { source, offers, checks: {} });
     expect(found.filter((one) => 'host' in one)).toEqual([
-      { code: 'SOURCE_EXTENSION_MISSING', host: 'db2', extensions: 'pglogical (in vmdb)' },
-      { code: 'SOURCE_LOCALE_MISSING', host: 'db2', locale: 'en_US.UTF-8' },
+      { code: 'SOFTWARE_MISSING', host: 'db2', part: 'extensions of the source', names: 'pglogical (in vmdb)' },
+      { code: 'SOFTWARE_MISSING', host: 'db2', part: 'locale of the source', names: 'en_US.UTF-8' },
     ]);
   });
 

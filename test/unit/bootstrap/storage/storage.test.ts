@@ -136,7 +136,7 @@ describe('before anything is changed', () => {
     [
       'data that are elsewhere',
       { data: { state: 'ours', region: 'dc1', version: 15, systemId: '7001' } },
-      ['HOST_DATA_MISSING', 'STORAGE_LATE'],
+      ['DATA_MISSING', 'STORAGE_LATE'],
     ],
     [
       'another mount at the archive',

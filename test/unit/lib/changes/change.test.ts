@@ -66,7 +66,7 @@ it('a lock that is taken on one node names its holder, and is held on no other',
 
 it('tells a silent node from a locked one', async () => {
   const nodes = { hold: () => startLockHolder(['sh', '-c', 'echo no route to host >&2; exit 255']) };
-  expect(await lockNodes(nodes, ['db1'])).toMatchObject({ code: 'HOST_LOST', because: 'no route to host' });
+  expect(await lockNodes(nodes, ['db1'])).toMatchObject({ code: 'UNREACHABLE', because: 'no route to host' });
 });
 
 it('repairs a damaged copy, and fills that of a new node', async () => {

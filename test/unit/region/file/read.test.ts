@@ -45,6 +45,11 @@ describe('a good region file', () => {
       passwords: { fencing: { fencing: 'fencing-secret' }, replication: 'replication-secret', owner: 'owner-secret' },
     });
   });
+
+  it('accepts a retired code as its successor, and ignores one without a successor', () => {
+    const read = parseRegionFile(having('accept', ['LIBRARIES_DIFFER', 'SOURCE_SETTINGS', 'FIPS_MODE']), folder);
+    expect(read).toMatchObject({ spec: { accept: ['COLLATIONS_DIFFER', 'FIPS_MODE'] } });
+  });
 });
 
 describe('a bad region file', () => {
@@ -54,6 +59,7 @@ describe('a bad region file', () => {
     ['region', 'two words', 'region'],
     ['region', true, 'region'],
     ['bogus', 1, 'bogus'],
+    ['accept', ['HOST_LOST'], 'accept[0]'],
     ['nodes', undefined, 'nodes'],
     ['nodes', 'db1', 'nodes'],
     ['nodes', [aFile.nodes[0]], 'nodes'],

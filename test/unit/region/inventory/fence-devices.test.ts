@@ -149,13 +149,13 @@ describe('the options of a device', () => {
     [
       'with - for _, which pcs refuses',
       { ip: 'vc', username: 'cfha', 'login-timeout': 5 },
-      ['FENCING_OPTION_UNKNOWN login-timeout'],
+      ['FENCING_OPTION_WRONG login-timeout'],
     ],
     ['that allow more time than Pacemaker', { ip: 'vc', username: 'x', power_timeout: 31 }, ['FENCING_SLOW']],
     ['that raise both timeouts', { ip: 'vc', username: 'x', power_timeout: 60, pcmk_reboot_timeout: '2min' }, []],
     ['of Pacemaker', { ip: 'vc', username: 'cfha', pcmk_delay_max: '5s' }, []],
-    ['that are missing', { ip: 'vc' }, ['FENCING_OPTION_MISSING username']],
-    ['that the agent does not have', { ip: 'vc', username: 'x', colour: 'blue' }, ['FENCING_OPTION_UNKNOWN colour']],
+    ['that are missing', { ip: 'vc' }, ['FENCING_OPTION_WRONG username']],
+    ['that the agent does not have', { ip: 'vc', username: 'x', colour: 'blue' }, ['FENCING_OPTION_WRONG colour']],
     ['that are no number', { ip: 'vc', username: 'x', login_timeout: 'soon' }, ['FENCING_OPTION_WRONG login_timeout']],
     ['that are neither on nor off', { ip: 'vc', username: 'x', ssl: 'perhaps' }, ['FENCING_OPTION_WRONG ssl']],
   ])('%s', (_, options, expected) => expect(told(options)).toEqual(expected));

@@ -95,9 +95,9 @@ describe('the preflight of a pair', () => {
     ['PAIR_FOREIGN', { db2: { votesFor: ['10.1.0.1', '10.1.0.2'] } }],
     ['PAIR_FOREIGN', { '10.77.0.14': { votesFor: ['10.1.0.1', '10.1.0.2'] } }],
     ['WITNESS_IN_REGION', { '10.77.0.14': { files: { [agentPath]: file, [executablePath]: file } } }],
-    ['TWO_PRIMARIES', { db2: asPrimary }],
-    ['SITE_DATA_MISSING', { db2: withoutData }],
-    ['SITE_DATA_MISSING', { db1: asNewMachine }],
+    ['PRIMARIES_SEVERAL', { db2: asPrimary }],
+    ['DATA_MISSING', { db2: withoutData }],
+    ['DATA_MISSING', { db1: asNewMachine }],
   ])('returns %s (%#)', (code, changes) => {
     expect(listCodes(builtFacts(context, changes))).toEqual([code]);
   });
@@ -111,10 +111,7 @@ describe('the preflight of a pair', () => {
 
   it('refuses an installed pair in which no site has data', () => {
     const empty = { ...withoutData, followedEpoch: undefined };
-    expect(listCodes(builtFacts(context, { db1: empty, db2: empty }))).toEqual([
-      'SITE_DATA_MISSING',
-      'SITE_DATA_MISSING',
-    ]);
+    expect(listCodes(builtFacts(context, { db1: empty, db2: empty }))).toEqual(['DATA_MISSING', 'DATA_MISSING']);
   });
 
   it.each([

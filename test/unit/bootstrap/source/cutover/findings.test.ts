@@ -148,7 +148,7 @@ it('the advice for Patroni keeps the slots that it ignores already', () => {
 });
 
 it('the nodes do not follow a server that would keep their WAL without a limit', () => {
-  expect(say('follow', factsOf({ ...primary, limitsSlots: false }, following))).toMatch(/^SOURCE_SLOTS_UNLIMITED/);
+  expect(say('follow', factsOf({ ...primary, limitsSlots: false }, following))).toMatch(/^SLOTS_UNLIMITED/);
 });
 
 it('only a copy that cannot catch up is taken again', () => {
