@@ -31,7 +31,7 @@ import {
   type NodeView,
   type View,
 } from '../lib/pacemaker/cib/region-view.ts';
-import { quorumRemedy } from '../meta/status/problems.ts';
+import { formatAction } from '../meta/status/codes.ts';
 import { awaitsFencing, describeConfirmOff } from '../status/judge/fencing/failed-fencing.ts';
 import {
   buildReaderConstraintId,
@@ -104,7 +104,7 @@ function refuseFailover(view: View, node: NodeView): Refusal | undefined {
   return firstDefined(
     objection && buildRefusal(objection.says, objection.todo),
     refuseIf(isReader(node), `${to} is a reader, which is never promoted`, describeLastResort(view, to)),
-    refuseIf(!view.quorate, 'this partition of the cluster has no quorum', quorumRemedy),
+    refuseIf(!view.quorate, 'this partition of the cluster has no quorum', formatAction('QUORUM_LOST')),
     refuseIf(!node.online, `${to} is not online`, `pcs cluster start ${to}`),
     refuseUnfencedNode(view),
     refuseIf(node.role === undefined, `PostgreSQL does not run on ${to}`, statusAdvice),

@@ -5,7 +5,7 @@ import { listConsumerSlots, type NodeView, type View } from '../lib/pacemaker/ci
 import { holdsUpCommits } from '../lib/pacemaker/standbys.ts';
 import type { Mark } from '../lib/pacemaker/marks.ts';
 import { findMaintenanceObjection } from '../status/judge/cluster/pause-text.ts';
-import { quorumRemedy } from '../meta/status/problems.ts';
+import { formatAction } from '../meta/status/codes.ts';
 
 /** A planned shutdown of a server. Before the first step, `change/preparation.ts` does the long work for it. */
 export type Shutdown = {
@@ -128,7 +128,7 @@ export function refuseInMaintenance(view: View): Refusal | undefined {
 export function refuseUnavailableNode(view: View, { name, online, standby }: NodeView): Refusal | undefined {
   return firstDefined(
     refuseInMaintenance(view),
-    refuseIf(!view.quorate, 'this partition of the cluster has no quorum', quorumRemedy),
+    refuseIf(!view.quorate, 'this partition of the cluster has no quorum', formatAction('QUORUM_LOST')),
     refuseIf(!online, `${name} is not online`, `pcs cluster start ${name}`),
     refuseIf(standby, `${name} is in standby`, `cfha unstandby ${name}`),
   );

@@ -2,13 +2,13 @@
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import type { Output } from '../lib/host/terminal.ts';
-import { stoppedRegionMessage } from '../lib/pacemaker/stop-record.ts';
 import { readFollowerRecord } from '../node/follower/record.ts';
 import { askForFenceTest } from './collect/fencing/test-files.ts';
 import { describeOwnUnfinished } from './collect/work.ts';
 import { formatMoveStatus, readMoveStatus } from './move.ts';
 import { readRegionState } from './read.ts';
 import { formatStatus } from './present/status-text.ts';
+import { StoppedRegionError } from './collect/cib-query.ts';
 
 type StatusOptions = { readonly resource: string | undefined; readonly json: boolean; readonly verbose?: boolean };
 
@@ -27,7 +27,7 @@ export async function statusCommand({ resource, json, verbose }: StatusOptions, 
       out(json ? `${JSON.stringify(status)}\n` : formatMoveStatus(follower.region, status));
       return status.code;
     }
-    const unfinished = error.message === stoppedRegionMessage ? undefined : describeOwnUnfinished();
+    const unfinished = error instanceof StoppedRegionError ? undefined : describeOwnUnfinished();
     err(`cfha: ${[error.message, unfinished ?? []].flat().join('. ')}\n`);
     return 1;
   }

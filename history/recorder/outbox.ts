@@ -36,9 +36,18 @@ export type Outbox = {
   readonly deliver: () => Promise<void>;
 };
 
+/** cfha 1.3.0 and before have saved some problems with their answer only in the sentence. */
+export function migrateOutbox({ memory, waiting }: SavedOutbox): SavedOutbox {
+  const problems = Object.entries(memory.problems).map(([key, problem]) => {
+    const answer = problem.answer ?? /^(no|reads only|not yet|unsure|unknown): /.exec(problem.says)?.[1];
+    return [key, { ...problem, answer }] as const;
+  });
+  return { memory: { ...memory, problems: Object.fromEntries(problems) }, waiting };
+}
+
 export function openOutbox(exec: Exec, log: (line: string) => void, { file, failureFile } = regionOutbox): Outbox {
   const first: SavedOutbox = { memory: { sinceMs: timeOfDayMs(), sent: [], problems: {} }, waiting: [] };
-  let saved = { ...first, ...(readJsonFile(file) as Partial<SavedOutbox> | undefined) };
+  let saved = migrateOutbox({ ...first, ...(readJsonFile(file) as Partial<SavedOutbox> | undefined) });
   const retry = { atMs: 0, delayMs: firstRetryDelayMs };
   const sendWaiting = async (): Promise<void> => {
     const receiver = readJsonSettings(monitoringFile, monitoringSchema)?.events ?? {};

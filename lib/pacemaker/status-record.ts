@@ -39,7 +39,14 @@ export const monitoringFile = '/etc/cfha/monitoring.json';
  */
 export const statusRecordFormat = 2;
 
-export type RecordedProblem = Readonly<{ code: string; node?: string | null | undefined; says: string; todo: string }>;
+/** `answer`: the word with which `says` begins, if it has one. */
+export type RecordedProblem = Readonly<{
+  code: string;
+  node?: string | null | undefined;
+  answer?: string | null | undefined;
+  says: string;
+  todo: string;
+}>;
 
 export type NodeRecord = {
   readonly name: string;

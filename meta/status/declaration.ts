@@ -23,7 +23,17 @@ export type DiagnosisTopic =
 /** `text`: the fault. `remedy`: what to do, in Markdown. */
 export type CodeText = Readonly<{ text: string; remedy: string }>;
 
+/**
+ * Declares the remedy of a code whose `To do` is always the same. `action`: that `To do`, in Markdown, with NODE for the
+ * node's name. `rest`: what follows it in the explanation of the code.
+ */
+export function declareAction(action: string, rest = '.'): Readonly<{ action: string; remedy: string }> {
+  const sentence = action.startsWith('`') ? `Run ${action}` : action.charAt(0).toUpperCase() + action.slice(1);
+  return { action, remedy: sentence + rest };
+}
+
 export type RegionCode = CodeText & {
+  readonly action?: string;
   readonly diagnosis?: DiagnosisTopic;
   /**
    * Only the affected node can detect the fault, so that node sends its events. One node sends those of all other

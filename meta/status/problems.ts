@@ -1,6 +1,6 @@
 // Every problem that `cfha status` can report, by its code, with its meaning and remedy. The output of `cfha status`
 // adds the affected node or resource, and the exact command.
-import type { ProblemDeclaration } from './declaration.ts';
+import { declareAction, type ProblemDeclaration } from './declaration.ts';
 
 export const statusProblems = {
   CHANGE_UNDER_WAY: {
@@ -17,8 +17,10 @@ export const statusProblems = {
   },
   QUORUM_LOST: {
     text: 'this node is in a partition of the cluster without quorum, so Pacemaker promotes and starts nothing',
-    remedy:
-      'Start the other nodes, or repair the network between them. See [Only one node returns](troubleshoot/operations.md#only-one-node-returns).',
+    ...declareAction(
+      'start the missing nodes: power them on, check the network and its firewalls, or run `pcs cluster start --all`. Only if you have made sure that all of them are off, and give up the commits that only they have: `pcs quorum unblock`',
+      '. See [Only one node returns](troubleshoot/operations.md#only-one-node-returns).',
+    ),
     alert: { seconds: 15, drill: 'stop two of three nodes' },
     diagnosis: 'fencing',
   },
@@ -43,8 +45,10 @@ export const statusProblems = {
   },
   PRIMARIES_SEVERAL: {
     text: 'more than one node is promoted, or both sites of a pair run a primary',
-    remedy:
-      'Run `cfha explain` on each promoted node. Pacemaker demotes all but one. In a pair, follow `cfha status` on both sites.',
+    ...declareAction(
+      '`cfha explain`, on each of them',
+      '. Pacemaker demotes all but one. In a pair, follow `cfha status` on both sites.',
+    ),
     alert: { isCritical: true, seconds: 15, drill: 'turn off fencing, then cut the network between the nodes' },
     diagnosis: 'writing',
   },
@@ -91,8 +95,10 @@ export const statusProblems = {
   },
   CONNECTIONS_FULL: {
     text: 'a server refuses new clients, because all connections are in use',
-    remedy:
-      'Close connections of the application, or raise `max_connections`. `pg_stat_activity` lists the connections. The agent ends sessions only on a standby, for an election or a promotion.',
+    ...declareAction(
+      'close connections of the application, or raise `max_connections`; `pg_stat_activity` on NODE lists them',
+      '. The agent ends sessions only on a standby, for an election or a promotion.',
+    ),
     alert: { seconds: 60, drill: 'open as many sessions as max_connections allows' },
     diagnosis: 'writing',
   },
@@ -105,8 +111,10 @@ export const statusProblems = {
   },
   STORAGE_STALLED: {
     text: 'a write to the data directory, `pg_wal` or a tablespace of the node does not complete',
-    remedy:
-      'Repair the disk or the file server. A standby with working storage replaces such a primary. See [Storage that hangs](concepts/storage.md).',
+    ...declareAction(
+      'repair the disk or the file server of NODE (`dmesg` there may name the cause)',
+      '. A standby with working storage replaces such a primary. See [Storage that hangs](concepts/storage.md).',
+    ),
     alert: { isCritical: true, seconds: 15, drill: 'freeze the data disk of the standby with fsfreeze' },
     diagnosis: 'writing',
   },
@@ -118,8 +126,10 @@ export const statusProblems = {
   },
   SERVER_SILENT: {
     text: 'PostgreSQL or the whole node does not answer in time, although the server counts as running',
-    remedy:
-      'Check the node, its firewall and the log of the server (`PGDATA/log`). Look for a full or stalled disk, or a high load. If Pacemaker starts no recovery, run `cfha explain` on that node.',
+    ...declareAction(
+      'check that NODE runs, and that no firewall blocks its port. Pacemaker reacts only if the node leaves or its monitor fails',
+      '. Read the log of the server (`PGDATA/log`), and look for a full or stalled disk, or a high load. If Pacemaker starts no recovery, run `cfha explain` on that node.',
+    ),
     alert: { seconds: 30, drill: 'stop the postmaster with SIGSTOP' },
     diagnosis: 'servers',
   },
@@ -131,7 +141,7 @@ export const statusProblems = {
   },
   NODE_IN_STANDBY: {
     text: 'the node is in standby and runs no resources',
-    remedy: 'Run `cfha unstandby NODE`.',
+    ...declareAction('`cfha unstandby NODE`'),
     alert: { seconds: 3600, drill: 'cfha standby NODE' },
     diagnosis: 'servers',
   },
@@ -204,7 +214,10 @@ export const statusProblems = {
   },
   FENCE_DEVICE_MISSING: {
     text: 'the cluster has no fence device',
-    remedy: 'Create a fence device with `pcs stonith create`, or with `cfha apply`.',
+    ...declareAction(
+      '`cfha apply REGION.yaml`; without a region file, create a fence device',
+      ' with `pcs stonith create`.',
+    ),
     alert: { seconds: 15, drill: 'delete each fence device with pcs stonith delete' },
     diagnosis: 'fencing',
   },
@@ -237,8 +250,10 @@ export const statusProblems = {
   },
   FENCING_UNPROVED: {
     text: 'the machines of a fence device were neither compared with the nodes nor tried, so it may switch the wrong ones',
-    remedy:
-      'Run `cfha apply REGION.yaml`, which compares the machines if the device tells their UUIDs. Otherwise run `cfha verify REGION.yaml --only fence`, which reboots each node.',
+    ...declareAction(
+      'prove the fencing (reboots each node): `cfha verify REGION.yaml --only fence`',
+      '. If the device tells the UUIDs of its machines, `cfha apply REGION.yaml` compares them without a reboot.',
+    ),
     alert: { seconds: 15, drill: 'change the name of a machine in pcmk_host_map' },
     diagnosis: 'fencing',
   },
@@ -251,7 +266,7 @@ export const statusProblems = {
   },
   CERTIFICATE_EXPIRES: {
     text: 'the TLS certificate of the server, or its CA, expires within 30 days; after expiry, standbys cannot verify the server',
-    remedy: 'Renew the certificate: `cfha certificates REGION.yaml --renew`, then `cfha apply REGION.yaml`.',
+    ...declareAction('renew it: `cfha certificates REGION.yaml --renew`, then `cfha apply REGION.yaml`'),
     alert: { seconds: 15, drill: 'install a certificate that is valid for 29 days' },
     diagnosis: 'certificates',
     isNodeLocal: true,
@@ -387,6 +402,3 @@ export const statusProblems = {
 export const unknownWriteCode = 'WRITE_UNTESTED' satisfies ProblemCode;
 
 export type ProblemCode = keyof typeof statusProblems;
-
-export const quorumRemedy =
-  'start the missing nodes: power them on, check the network and its firewalls, or run pcs cluster start --all. Only if you have made sure that all of them are off, and give up the commits that only they have: pcs quorum unblock';

@@ -1,5 +1,5 @@
 // Every warning that `cfha status` can report, by its code, with its meaning and remedy.
-import type { WarningDeclaration } from './declaration.ts';
+import { declareAction, type WarningDeclaration } from './declaration.ts';
 
 /**
  * Conditions that need an administrator, although clients can write and a failover works. With any of them,
@@ -8,8 +8,10 @@ import type { WarningDeclaration } from './declaration.ts';
 export const statusWarnings = {
   ARCHIVE_FAILING: {
     text: 'the primary cannot archive WAL, which fills its disk',
-    remedy:
-      'Read the error in the log of the server. Free space in the archive, mount it again, or repair the access to its S3 server. If the log has no error, look for an archive_command that hangs.',
+    ...declareAction(
+      'read the error in the PostgreSQL log on NODE',
+      '. Free space in the archive, mount it again, or repair the access to its S3 server. If the log has no error, look for an archive_command that hangs.',
+    ),
     diagnosis: 'wal',
     isNodeLocal: true,
   },
@@ -61,7 +63,7 @@ export const statusWarnings = {
   },
   SCAN_FAILED: {
     text: 'the last daily scan of a standby has failed, so damage there may be unknown',
-    remedy: 'Read `journalctl -u cfha-scan` on that node and repair the cause, then run `cfha scan` there.',
+    ...declareAction('`journalctl -u cfha-scan` on NODE, then `cfha scan --on NODE`', ' once the cause is repaired.'),
   },
   READERS_VIP_MISPLACED: {
     text: 'the virtual IP for readers is on no node, is on an unsuitable standby, or has failed on a node',
@@ -70,7 +72,7 @@ export const statusWarnings = {
   },
   RETURNS_STOPPED: {
     text: 'cfha has stopped returning the primary to the preferred node, because three returns have not lasted a day',
-    remedy: 'Repair what `cfha history` shows, then run `cfha switchover --to NODE`.',
+    ...declareAction('repair what `cfha history` shows, then `cfha switchover --to NODE`'),
   },
   FENCING_DEGRADED: {
     text: 'a fence device does not work, so a fencing depends on another level, and takes longer',
@@ -86,8 +88,10 @@ export const statusWarnings = {
   },
   CHANGES_MISSED: {
     text: 'a failover has lost a replication slot, so its consumer lacks changes',
-    remedy:
-      'Load the data of the consumer again, or compare them; for a feed, run `cfha feed repair`. Then run `cfha confirm-loss`. See [Replication slots](operate/switchover.md#replication-slots).',
+    ...declareAction(
+      'load the data of each of these consumers again, or compare them; then `cfha confirm-loss`',
+      '. For a feed, `cfha feed repair` compares them. See [Replication slots](operate/switchover.md#replication-slots).',
+    ),
     alert: {
       condition: 'no_changes_missed',
       drill: 'create a logical slot on PostgreSQL 16, and power the primary off',
@@ -95,8 +99,10 @@ export const statusWarnings = {
   },
   SLOT_UNPROTECTED: {
     text: 'a logical slot lacks the option `failover`, and its consumer has been reading it ever since',
-    remedy:
-      'Stop the consumer until the warning ends, or run `cfha switchover`: cfha sets the option as soon as the slot is free.',
+    ...declareAction(
+      'stop each of these consumers until this warning ends, or run `cfha switchover`',
+      ': cfha sets the option as soon as the slot is free.',
+    ),
     alert: { condition: 'slots_protected', drill: 'create a subscription to PostgreSQL 17 without failover = true' },
   },
   SLOT_NEARLY_LOST: {
@@ -131,7 +137,7 @@ export const statusWarnings = {
   },
   FEED_REPAIR_STOPPED: {
     text: 'the repair service of a node does not run, or hangs, so a failover may stop a feed',
-    remedy: 'Read `journalctl -u cfha-feed` on that node, then run `systemctl restart cfha-feed` there.',
+    ...declareAction('`journalctl -u cfha-feed`, then `systemctl restart cfha-feed`', ', on that node.'),
     diagnosis: 'wal',
   },
   FEED_REPAIR_FAILING: {
@@ -147,8 +153,10 @@ export const statusWarnings = {
   },
   CIB_NOT_SAVED: {
     text: 'Pacemaker has stopped saving the CIB on a node after a failed write, so a power loss would bring old records back',
-    remedy:
-      'Make `/var/lib/pacemaker/cib` writable. Then run `pkill -PIPE -x pacemaker-based` on that node. The next change is saved.',
+    ...declareAction(
+      'when that directory is writable: `pkill -PIPE -x pacemaker-based && crm_attribute --name last-lrm-refresh --update $(date +%s)`',
+      ', on that node. The directory is `/var/lib/pacemaker/cib`. The second command makes a harmless change, because only a change is saved.',
+    ),
     diagnosis: 'disks',
   },
   CLIENTS_MAY_HANG: {
@@ -157,8 +165,10 @@ export const statusWarnings = {
   },
   ADDRESS_UNGUARDED: {
     text: 'the watcher cannot start `ip` in a unit of its own, so a lost clients’ network causes no failover, and a second copy of the virtual IP stays',
-    remedy:
-      'Repair the failure that `journalctl -t cfha-watcher` shows; under SELinux, also read `ausearch -m avc`. The watcher tries again each minute.',
+    ...declareAction(
+      '`journalctl -t cfha-watcher`',
+      ' on that node, and repair the failure that it shows; under SELinux, also read `ausearch -m avc`. The watcher tries again each minute.',
+    ),
   },
   PRIMARY_UNFIT: {
     text: 'the primary runs, but would not start again, admits no standby, or lacks software or a client rule that a standby has',
@@ -167,7 +177,7 @@ export const statusWarnings = {
   },
   RESTART_PENDING: {
     text: 'a changed setting takes effect only at a restart',
-    remedy: 'Run `cfha restart NODE`.',
+    ...declareAction('`cfha restart NODE`'),
     diagnosis: 'settings',
   },
   SETTINGS_DRIFT: {
@@ -184,18 +194,20 @@ export const statusWarnings = {
   },
   NODE_REPORTS: {
     text: 'another node has found a problem that is visible only there, such as a failing archive on the primary',
-    remedy: 'Run `cfha status` on that node, which has the details and the remedy.',
+    ...declareAction('`cfha status`', ' on that node, which has the details and the remedy.'),
     isNodeLocal: true,
   },
   ENDPOINT_SILENT: {
     text: 'the HTTP health endpoint of a node does not answer: the node is off or slow, `cfha serve` does not run, ssh fails, or the host was not named',
-    remedy: 'Run `systemctl status cfha-serve` on that node. For a slow node, pass a longer `--timeout`.',
+    ...declareAction('`systemctl status cfha-serve`, on NODE', '. For a slow node, pass a longer `--timeout`.'),
     isNodeLocal: true,
   },
   CLUSTER_SILENT: {
     text: 'the HTTP health endpoint of a node gets no status from Pacemaker',
-    remedy:
-      'Run `systemctl status pacemaker cfha-status` on that node. `cfha serve --install` installs the latter unit.',
+    ...declareAction(
+      '`systemctl status pacemaker cfha-status`, on NODE',
+      '. `cfha serve --install` installs the latter unit.',
+    ),
     isNodeLocal: true,
   },
 } as const satisfies Readonly<Record<string, WarningDeclaration>>;

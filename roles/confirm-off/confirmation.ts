@@ -7,7 +7,7 @@ import {
   type NodeView,
   type View,
 } from '../../lib/pacemaker/cib/region-view.ts';
-import { quorumRemedy } from '../../meta/status/problems.ts';
+import { formatAction } from '../../meta/status/codes.ts';
 import {
   buildRefusal,
   buildRunStep,
@@ -43,7 +43,10 @@ export function planConfirmation(view: View, confirmation: Confirmation): Comman
     );
   if (!awaitsFencing(node)) return { nothing: `the cluster does not wait for a fencing of ${name}` };
   if (!view.quorate && confirmation.withoutQuorum !== true)
-    return buildRefusal('this partition of the cluster has no quorum, so another one may have a primary', quorumRemedy);
+    return buildRefusal(
+      'this partition of the cluster has no quorum, so another one may have a primary',
+      formatAction('QUORUM_LOST'),
+    );
   return refuseLivingNode(name, confirmation) ?? buildPlan(view, name, confirmation);
 }
 

@@ -1,7 +1,7 @@
 // Draws the nodes as a tree: the clients' address, the primary, and a line of replication to each other node. Pure.
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { formatWholeSeconds } from '../../lib/units/duration.ts';
-import { type QuorumHost, type ReportedNode, type StatusObject } from '../../status/report/status-object.ts';
+import type { QuorumHost, ReportedNode, StatusObject } from '../../status/report/status-object.ts';
 import { describeNode, describeQuorumHost, readReportedRole } from '../../status/present/node-table.ts';
 import { element as e, type Content, type Html } from './html.ts';
 import { drawNote, drawSection, drawSign, type Tone } from './parts.ts';

@@ -6,7 +6,6 @@ import { formatLsn } from '../../lib/postgres/wal/lsn.ts';
 import { exists } from '../../lib/host/files/disk.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { reportOwnChanges } from '../../status/collect/work.ts';
-import { adviseRepair } from '../../status/judge/servers/storage.ts';
 import { readArchiveRemedies } from '../archive/records.ts';
 import { readStorageCondition } from '../repair/storage.ts';
 import { isStorageStalled } from '../rules/serving/own-storage.ts';
@@ -33,6 +32,7 @@ import { buildLocalConnectionTarget, readLivePidFile } from '../site/local-serve
 import { isGuardWorking } from '../gate/guard-unit.ts';
 import { isStandbyWithinRegion } from '../rules/region.ts';
 import { readLastPromotion } from '../site/promotion-record.ts';
+import { formatAction } from '../../meta/status/codes.ts';
 
 /**
  * The query for a standby's replay lag: seconds since the last replayed commit, or 0 if all received WAL is replayed.
@@ -91,7 +91,9 @@ async function expectReadableStorage(site: Site): Promise<void> {
     timeoutMs: 3000,
   });
   if (failure !== undefined)
-    throw new OperationalError(`${data} cannot even be read: ${adviseRepair(findOwnHost(site).host)}`);
+    throw new OperationalError(
+      `${data} cannot even be read: ${formatAction('STORAGE_STALLED', findOwnHost(site).host)}`,
+    );
 }
 
 /** Both are read together. A rejoin that ends in between would look like a stalled watch that repairs nothing. */

@@ -25,6 +25,8 @@ export async function readRegion(exec: Exec, resource: string | undefined): Prom
   return parseRegionView(await queryCib(exec), resource, timeOfDayMs());
 }
 
+export class StoppedRegionError extends OperationalError {}
+
 /** Returns the output of cibadmin. Throws `OperationalError` with the reason why the cluster does not answer. */
 export async function queryCib(exec: Exec): Promise<Result> {
   const cib = await exec({ argv: queryCibArgv, timeoutMs: 10_000 });
@@ -32,7 +34,6 @@ export async function queryCib(exec: Exec): Promise<Result> {
   const work = describeOwnWork();
   if (work !== undefined) throw new OperationalError(`the cluster does not answer on this node. ${work}`);
   const saved = await exec({ argv: readSavedCibArgv, timeoutMs: 5000 });
-  throw new OperationalError(
-    isSavedAsStopped(saved.stdout) ? stoppedRegionMessage : describeCibQueryFailure(cib, getRealUid()),
-  );
+  if (isSavedAsStopped(saved.stdout)) throw new StoppedRegionError(stoppedRegionMessage);
+  throw new OperationalError(describeCibQueryFailure(cib, getRealUid()));
 }

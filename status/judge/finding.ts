@@ -61,6 +61,10 @@ export function downgradeToWarning({ node, says, todo }: Problem, code: WarningC
   return { code, node, says, todo };
 }
 
-export function removeRepeatedFindings<T extends Pick<Finding, 'says'>>(findings: readonly T[]): readonly T[] {
-  return findings.filter((one, n) => findings.findIndex(({ says }) => says === one.says) === n);
+/** A fault that several conditions find is told once. Each code and node stays, so no answer depends on the words. */
+export function removeRepeatedFindings<
+  T extends Readonly<{ code: string; node?: string | null | undefined; says: string }>,
+>(findings: readonly T[]): readonly T[] {
+  const alike = Map.groupBy(findings, ({ code, node, says }) => JSON.stringify([code, node, says]));
+  return [...alike.values()].flatMap((group) => group.slice(0, 1));
 }

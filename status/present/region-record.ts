@@ -4,14 +4,14 @@ import { countFailures, type RegionState } from '../report/region-state.ts';
 
 export function buildRegionRecord(state: RegionState): Required<RegionRecord> {
   const { status, own } = state;
-  const { not_writable: code, write: says, todo, fencing } = status;
+  const { not_writable: code, write: says, write_answer: answer, todo, fencing } = status;
   return {
     name: state.name,
     node: own.node,
     port: state.parameters.pgport,
     writable: status.code !== 4,
     lossBytes: status.loss_bytes,
-    problems: code === null ? status.problems : [{ code, says, todo }, ...status.problems],
+    problems: code === null ? status.problems : [{ code, answer, says, todo }, ...status.problems],
     conditions: status.conditions.map((one) => ({ name: one.name, state: one.state })),
     todo: status.code === 0 ? null : todo,
     quorate: status.quorate,

@@ -12,6 +12,7 @@ import { act, type Warning } from '../judge/finding.ts';
 import { judgeConditions, type Judgement } from '../judge/judgement.ts';
 import { isIntendedLag } from '../judge/nodes/reader-findings.ts';
 import { deriveRegion } from '../judge/region.ts';
+import { formatAction } from '../../meta/status/codes.ts';
 
 const problemCodesAttribute = 'cfha-reports';
 
@@ -67,7 +68,12 @@ export function addPeerProblemWarnings(view: View, facts: StatusFacts, ownNode: 
       .filter((code) => !known.includes(code))
       .slice(0, 10);
     return online && codes.length > 0 && !isSameNode(node, ownNode)
-      ? { code: 'NODE_REPORTS', node, says: `${node} reports ${codes.join(', ')}`, todo: act('cfha status', node) }
+      ? {
+          code: 'NODE_REPORTS',
+          node,
+          says: `${node} reports ${codes.join(', ')}`,
+          todo: act(formatAction('NODE_REPORTS'), node),
+        }
       : [];
   });
   return { ...facts, warnings: [...(facts.warnings ?? []), ...reports] };

@@ -46,6 +46,7 @@ export type RegionStatus = PossibleLoss & {
   readonly write: string;
   readonly failover: readonly string[];
   readonly todo: string;
+  readonly hasTodo: boolean;
 };
 
 /** Builds the report of `cfha status` from the CIB (`recorded`) and from the facts that were read elsewhere. */
@@ -58,6 +59,7 @@ export function reportOnRegion(region: Region): RegionStatus {
   const { notWritable, warnings } = judgement;
   const problems = judgement.problems.map(wordFinding);
   const readyStandbys = listReadyStandbys(region.view, judgement.problems);
+  const todo = adviseOnFindings(region, [...region.blockingFencings, ...listByUrgency(region, judgement)]);
   return {
     code: selectExitCode(judgement),
     change: region.change,
@@ -70,7 +72,8 @@ export function reportOnRegion(region: Region): RegionStatus {
     write: notWritable === undefined ? describeWriting(region) : wordFinding(notWritable).says,
     ...judgePossibleLoss(region),
     failover: describeFailover(region, problems, readyStandbys),
-    todo: adviseOnFindings(region, [...region.blockingFencings, ...listByUrgency(region, judgement)]),
+    todo: todo ?? 'nothing',
+    hasTodo: todo !== undefined,
   };
 }
 
@@ -91,15 +94,15 @@ function listByUrgency(region: Region, { notWritable, problems, warnings }: Judg
       ];
 }
 
-function adviseHealthyRegion(region: Region): string {
+function adviseHealthyRegion(region: Region): string | undefined {
   const unfinished = region.work?.unfinished;
   if (unfinished && isProcedure(unfinished)) return adviseContinuation(unfinished);
   if (listLossesJson(region).length > 0) return adviseOnLoss();
-  return adviseLongerDelay(region) ?? adviseProof(region.view) ?? adviseShorterTimeout(region.view) ?? 'nothing';
+  return adviseLongerDelay(region) ?? adviseProof(region.view) ?? adviseShorterTimeout(region.view);
 }
 
 /** The lack of a measurement is often an effect of another finding, so it counts last. */
-function adviseOnFindings(region: Region, findings: readonly (Problem | Warning)[]): string {
+function adviseOnFindings(region: Region, findings: readonly (Problem | Warning)[]): string | undefined {
   if (findings.length === 0) return adviseHealthyRegion(region);
   const worded = findings.map(wordFinding);
   return (

@@ -70,6 +70,7 @@ export function buildStatusJson(facts: Region, status: RegionStatus) {
     fencing_proof: describeProofs(view),
     rejoins: listRejoins(view, facts.now),
     todo: status.todo,
+    has_todo: status.hasTodo,
   }) satisfies Required<StatusObject> & { nodes: RegionNode[] };
 }
 

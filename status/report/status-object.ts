@@ -93,6 +93,7 @@ export const statusSchema = z.looseObject({
   /** Whether the standbys insist on TLS. */
   encrypted: z.boolean().optional(),
   todo: z.string(),
+  has_todo: z.boolean().optional(),
 });
 
 export type StatusObject = z.infer<typeof statusSchema>;
@@ -111,4 +112,13 @@ export function parseStatusJson(json: string): StatusObject | undefined {
 export function describeVerdict({ code, problems }: Readonly<{ code: number; problems?: unknown }>): string {
   if (code !== 3) return code === 0 ? 'healthy' : 'NOT WRITABLE';
   return Array.isArray(problems) && problems.length === 0 ? 'warning' : 'no safe failover';
+}
+
+/** Returns the end of a region's line in a list: its `To do`, if it has one. */
+export function formatBriefTodo({
+  code,
+  todo,
+  has_todo: hasTodo = code !== 0,
+}: Readonly<Record<string, unknown>>): string {
+  return hasTodo === true && typeof todo === 'string' ? `; ${todo}` : '';
 }

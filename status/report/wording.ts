@@ -1,5 +1,5 @@
 // Puts findings and remedies into words, after all decisions. Pure.
-import type { Answer, AnyFinding, Remedy } from '../judge/finding.ts';
+import type { AnyFinding, Remedy } from '../judge/finding.ts';
 
 export function formatRemedy(remedy: Remedy | undefined): string {
   if (remedy === undefined) return '';
@@ -40,8 +40,8 @@ export function wordFinding<T extends AnyFinding>({ code, node, answer, says, to
 }
 
 /** Returns the text of a worded finding without its answer. */
-export function readCause({ answer, says }: Readonly<{ answer?: Answer | null | undefined; says: string }>): string {
-  return answer == null ? says : says.replace(`${answer}: `, '');
+export function readCause({ says, answer }: Readonly<{ says: string; answer?: string | null | undefined }>): string {
+  return answer == null ? says : says.replace(new RegExp(`^${RegExp.escape(answer)}: `), '');
 }
 
 /** Returns the answer to "Failover works" without its evidence. */

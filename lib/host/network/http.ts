@@ -29,8 +29,12 @@ type HttpRequest = {
   readonly tls?: ClientTls | undefined;
 };
 
-/** `slow`: the server has accepted the connection, and the time has run out. */
-export type HttpAnswer = { readonly text: string } | { readonly problem: string; readonly slow?: true };
+/**
+ * `slow`: the server has accepted the connection, and the time has run out. `unreachable`: the host gives no sign of
+ * life, not even a refusal.
+ */
+export type HttpAnswer =
+  { readonly text: string } | { readonly problem: string; readonly slow?: true; readonly unreachable?: true };
 
 /**
  * Returns the body of an answer with a status of 2xx, or the problem. The text of a problem never includes the URL,
@@ -68,7 +72,9 @@ export function sendRequest(url: string, { timeoutMs, connectMs, json, tls }: Ht
   }).catch((error: unknown) => {
     const { message, code = '' } = error as NodeJS.ErrnoException;
     if (signal.aborted && isConnected) return { problem: describeTimeout(timeoutMs), slow: true };
-    return { problem: signal.aborted ? describeTimeout(timeoutMs) : cleanLine(message || code, 200) };
+    if (signal.aborted) return { problem: describeTimeout(timeoutMs), unreachable: true };
+    const problem = cleanLine(message || code, 200);
+    return ['ETIMEDOUT', 'EHOSTUNREACH', 'ENETUNREACH'].includes(code) ? { problem, unreachable: true } : { problem };
   });
 }
 
@@ -81,7 +87,7 @@ const describeTimeout = (ms: number): string => `no answer within ${ms / 1000} s
  */
 function limitHandshake(socket: Socket, host: string, ms: number): void {
   const closeIfStillConnecting = (): void => {
-    if (socket.connecting) socket.destroy(new Error(describeTimeout(ms)));
+    if (socket.connecting) socket.destroy(Object.assign(new Error(describeTimeout(ms)), { code: 'ETIMEDOUT' }));
   };
   let timer: NodeJS.Timeout | undefined;
   const restartTimer = (): void => {

@@ -2,14 +2,14 @@
 import { act, actIfLasting } from '../../../status/judge/finding.ts';
 import { doubtWriting, findCommitProblem } from '../../../status/judge/servers/commit.ts';
 import { findWraparoundRemedy } from '../../../status/judge/servers/exhaustion.ts';
-import { adviseRepair } from '../../../status/judge/servers/storage.ts';
 import { aboutRoles, describeBlindSpot, findIf, findOnHosts } from './finding.ts';
 import { getSiteHostName, holdsOtherLease, isServing, type Pair, type PairFinding } from './pair.ts';
 import type { SiteView } from './site-view.ts';
+import { formatAction } from '../../../meta/status/codes.ts';
 
 export function findStorageFault({ here: { host: node }, evidence }: SiteView): readonly PairFinding[] {
   const { state, seconds = 0, detail = '' } = evidence?.storage ?? {};
-  const found = { code: 'STORAGE_STALLED', node, todo: act(adviseRepair(node)) } as const;
+  const found = { code: 'STORAGE_STALLED', node, todo: act(formatAction('STORAGE_STALLED', node)) } as const;
   return [
     ...findIf(state === 'stalled', {
       ...found,

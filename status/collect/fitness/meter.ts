@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs';
 import { OperationalError, type Exec } from '../../../lib/host/processes/exec.ts';
 import { describeReplication } from '../../judge/region.ts';
-import { wordFinding } from '../../report/wording.ts';
+import { formatRemedy } from '../../report/wording.ts';
 import { readAgentParameters } from '../../facts/agent-parameters.ts';
 import { requireServiceUser, runServiceScript, type LocalTarget } from '../server/service-access.ts';
 import { createNeedsReader, readServerCatalog, type DatabaseNeed, type ServerCatalog } from './catalog.ts';
@@ -51,12 +51,15 @@ export async function measureFitness(
     sorting: await readSortingVersions(context, catalog, needs),
     rules: digestClientRules(catalog, parameters.repuser, context.hosts),
     own: ownProblemsSchema.parse(
-      findOwnServerProblems({
-        ...describeReplication(context.view),
-        local,
-        certificateExpiry,
-        now: new Date(),
-      }).map(wordFinding),
+      findOwnServerProblems(
+        {
+          ...describeReplication(context.view),
+          local,
+          certificateExpiry,
+          now: new Date(),
+        },
+        context.node,
+      ).map(({ code, says, todo }) => ({ code, says, todo: formatRemedy(todo) })),
     ),
     warnings: findServerWarnings(local, context.node)
       .slice(0, maxDefects)

@@ -3,6 +3,7 @@ import type { NodeView, View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { act, type Remedy } from '../finding.ts';
 import { adviseOnStep, type StepFacts } from './wait.ts';
 import { nodeChangeAdvice, parseNodeChangeId } from '../../../lib/pacemaker/node-change.ts';
+import { formatAction } from '../../../meta/status/codes.ts';
 
 /**
  * Pacemaker ends an operation at its timeout. If the operation stays pending, Pacemaker itself or the node's disk
@@ -42,7 +43,5 @@ export function adviseOnAbsentNode(view: View, name: string): Remedy {
 
 /** Pacemaker's monitor uses the local socket, so it may never notice what the clients see. */
 export function adviseOnSilentServer(name: string): Remedy {
-  return act(
-    `check that ${name} runs, and that no firewall blocks its port. Pacemaker reacts only if the node leaves or its monitor fails`,
-  );
+  return act(formatAction('SERVER_SILENT', name));
 }

@@ -6,6 +6,7 @@ import { act, type Problem } from '../finding.ts';
 import type { Region } from '../region.ts';
 import { isRecordedEligible } from './promotion-loss.ts';
 import { listPromotableNodes, listStreamingSuccessors } from '../../../lib/pacemaker/standbys.ts';
+import { statusProblems } from '../../../meta/status/problems.ts';
 
 /** Returns the standbys that stream; in synchronous mode only those that have every acknowledged commit. */
 export function listCandidates(view: View): readonly string[] {
@@ -32,7 +33,8 @@ export function needsOfflineNode(view: View): boolean {
  */
 export function listReadyStandbys(view: View, problems: readonly Problem[]): readonly string[] {
   const primary = findPrimaryNode(view)?.name;
-  if (problems.some(({ code, node = primary }) => node === primary || code.startsWith('FENC'))) return [];
+  if (problems.some(({ code, node = primary }) => node === primary || statusProblems[code].diagnosis === 'fencing'))
+    return [];
   if (needsOfflineNode(view)) return [];
   return listCandidates(view).filter((name) => !problems.some(({ node }) => node === name));
 }

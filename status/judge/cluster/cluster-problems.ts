@@ -10,6 +10,7 @@ import { adviseOnChange } from '../advice/change-advice.ts';
 import { adviseOnOwnConstraint, adviseOnSilentServer } from '../advice/step-advice.ts';
 import { findAwaitedRecovery } from '../nodes/recovery.ts';
 import { findStalePromotions } from './timeline-records.ts';
+import { formatAction } from '../../../meta/status/codes.ts';
 
 export function findChangeUnderWay(region: Region): readonly Problem[] {
   const { view, change } = region;
@@ -60,7 +61,7 @@ export function findWrongPrimaryCount(region: Region): readonly Problem[] {
   const says = `several nodes are promoted: ${promoted.join(', ')}`;
   return promoted.length === 1
     ? []
-    : [{ code: 'PRIMARIES_SEVERAL', answer: 'no', says, todo: act('cfha explain, on each of them') }];
+    : [{ code: 'PRIMARIES_SEVERAL', answer: 'no', says, todo: act(formatAction('PRIMARIES_SEVERAL')) }];
 }
 
 export function findProblemsOfNodes(region: Region): readonly Problem[] {

@@ -8,12 +8,13 @@ import {
 import { listTurnedOff } from '../../../meta/automatic/turn-off.ts';
 import { formatSlotNames } from '../../../meta/consumer-slots.ts';
 import { act, actIfLasting, type Warning } from '../finding.ts';
+import { formatAction } from '../../../meta/status/codes.ts';
 
 export function findMissedChanges(view: View): readonly Warning[] {
   const lost = listLostSlots(view);
   if (lost.length === 0) return [];
   const says = `a failover has lost the replication slots ${formatSlotNames(lost)}, so their consumers lack changes, also with a new slot`;
-  const todo = act('load the data of each of these consumers again, or compare them; then cfha confirm-loss');
+  const todo = act(formatAction('CHANGES_MISSED'));
   return [{ code: 'CHANGES_MISSED', says, todo }];
 }
 
@@ -24,6 +25,6 @@ export function findUnprotectedSlots(view: View): readonly Warning[] {
   const slots = listConsumerSlots(view).filter(({ name, isLogical }) => isLogical && !protectedNames.includes(name));
   if (slots.length === 0) return [];
   const says = `a failover would lose the replication slots ${formatSlotNames(slots)}: they lack the option failover, which cannot be set while a consumer reads them`;
-  const todo = actIfLasting('stop each of these consumers until this warning ends, or run cfha switchover');
+  const todo = actIfLasting(formatAction('SLOT_UNPROTECTED'));
   return [{ code: 'SLOT_UNPROTECTED', says, todo }];
 }

@@ -8,6 +8,7 @@ import { act, type Problem, type Warning } from '../finding.ts';
 import type { Region } from '../region.ts';
 import { compareDefects } from '../servers/fitness.ts';
 import { compareWithPrimary, judgeTopic } from '../servers/members.ts';
+import { formatAction } from '../../../meta/status/codes.ts';
 
 export function findLossyNetworks({ view: { nodes }, measurements }: Region): readonly Problem[] {
   const members = nodes.filter(({ online }) => online);
@@ -30,9 +31,6 @@ export function findLossyNetworks({ view: { nodes }, measurements }: Region): re
   );
 }
 
-/** The second command makes a harmless change, because only a change is saved. */
-const remedy = 'pkill -PIPE -x pacemaker-based && crm_attribute --name last-lrm-refresh --update $(date +%s)';
-
 export function findUnsavedCibs({ view: { nodes }, measurements }: Region): readonly Warning[] {
   return nodes.flatMap((node): Warning | [] => {
     const reading = readTopic(measurements, node, savedCibTopic);
@@ -41,7 +39,7 @@ export function findUnsavedCibs({ view: { nodes }, measurements }: Region): read
       code: 'CIB_NOT_SAVED',
       node: node.name,
       says: `Pacemaker on ${node.name} has stopped saving ${savedCibFile}, as it does after one failed write`,
-      todo: act(`when that directory is writable: ${remedy}`, node.name),
+      todo: act(formatAction('CIB_NOT_SAVED'), node.name),
     };
   });
 }

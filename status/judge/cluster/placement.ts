@@ -6,6 +6,7 @@ import { readTopic, type Reading, type Topic } from '../../facts/topic.ts';
 import type { StatusFacts } from '../../facts/facts.ts';
 import { countReturns, hasAddressFailed, maxReturns, readersTopic, returnTopic } from '../../facts/topics/placement.ts';
 import { act, type Warning } from '../finding.ts';
+import { formatAction } from '../../../meta/status/codes.ts';
 
 type Facts = Pick<StatusFacts, 'measurements'>;
 
@@ -82,7 +83,7 @@ export function findReturnWarnings(view: View): readonly Warning[] {
       code: 'RETURNS_STOPPED',
       node,
       says,
-      todo: act(`repair what cfha history shows, then cfha switchover --to ${node}`),
+      todo: act(formatAction('RETURNS_STOPPED', node)),
     },
   ];
 }

@@ -1,7 +1,7 @@
 // Whether the cluster has quorum, and keeps it after the loss of a node, with the votes that are really present. Pure.
 import { getNodeName, type FailoverObjection, type NodeView } from '../../../lib/pacemaker/cib/region-view.ts';
 import { survivesLoss } from '../../../lib/pacemaker/corosync/votes.ts';
-import { quorumRemedy } from '../../../meta/status/problems.ts';
+import { formatAction } from '../../../meta/status/codes.ts';
 import { act, actIfLasting, type Problem } from '../finding.ts';
 import type { Region } from '../region.ts';
 
@@ -14,7 +14,9 @@ export function findLostQuorum(region: Region): readonly Problem[] {
       code: 'QUORUM_LOST',
       answer: 'no',
       says,
-      todo: act(device === undefined ? quorumRemedy : `${device.todo}. Also ${quorumRemedy}`),
+      todo: act(
+        device === undefined ? formatAction('QUORUM_LOST') : `${device.todo}. Also ${formatAction('QUORUM_LOST')}`,
+      ),
     },
   ];
 }

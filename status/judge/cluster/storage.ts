@@ -11,8 +11,8 @@ import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import { adviseWait } from '../advice/wait.ts';
 import type { StatusFacts } from '../../facts/facts.ts';
 import { act, actIfLasting, type Problem, type Remedy } from '../finding.ts';
-import { adviseRepair } from '../servers/storage.ts';
 import { findReasonNotToReplace, findReport, listSuccessors, type StorageFacts } from './storage-rules.ts';
+import { formatAction } from '../../../meta/status/codes.ts';
 
 /** What a fencing may take beyond the limit. */
 const fencingSeconds = 30;
@@ -48,9 +48,10 @@ function selectPrimaryCondition({ view, reports }: StorageFacts, primary: NodeVi
 function advisePrimary(facts: StorageFacts, primary: NodeView, seconds: number): Remedy {
   const { name } = primary;
   const reason = findReasonNotToReplace(facts, primary);
-  if (reason !== undefined) return act(`${adviseRepair(name)}. This primary is not replaced, because ${reason}`);
+  if (reason !== undefined)
+    return act(`${formatAction('STORAGE_STALLED', name)}. This primary is not replaced, because ${reason}`);
   const successors = listSuccessors(facts);
-  const byHand = `${adviseRepair(name)}; or fail over: pcs stonith fence ${name}, on ${successors[0]?.name ?? ''}`;
+  const byHand = `${formatAction('STORAGE_STALLED', name)}; or fail over: pcs stonith fence ${name}, on ${successors[0]?.name ?? ''}`;
   const limit = Math.max(...successors.map((node) => findReport(facts.reports, node)?.limitSeconds ?? 0));
   // Without a guard on the primary, nothing may count the seconds on.
   if (limit === 0 || findReport(facts.reports, primary)?.limitSeconds === 0) return act(byHand);
@@ -64,7 +65,7 @@ function adviseOnSandbox(node: string): Remedy {
 }
 
 function judgeReport({ name: node }: NodeView, report: StorageCondition): readonly Problem[] {
-  const todo = act(adviseRepair(node));
+  const todo = act(formatAction('STORAGE_STALLED', node));
   switch (report.state) {
     case 'stalled':
       return [{ code: 'STORAGE_STALLED', node, answer: 'no', says: describeHang(node, report), todo }];

@@ -11,6 +11,7 @@ import { deviceTestsTopic } from '../../facts/topics/fencing.ts';
 import { formatLocalTime } from '../cluster/pause-text.ts';
 import { act, type Problem } from '../finding.ts';
 import type { Region } from '../region.ts';
+import { formatAction } from '../../../meta/status/codes.ts';
 
 const drillCommand = 'cfha verify REGION.yaml --only fence';
 
@@ -48,7 +49,7 @@ export function findUnprovedFencing(view: View): readonly Problem[] {
       code: 'FENCING_UNPROVED',
       answer: 'unsure',
       says: `nothing shows that the fence devices switch the right machine for ${[...nodes].join(', ')}`,
-      todo: act(`prove the fencing (reboots each node): ${drillCommand}`),
+      todo: act(formatAction('FENCING_UNPROVED')),
     },
   ];
 }
@@ -72,7 +73,7 @@ export function describeProofs(view: View): string | undefined {
 /** A missing drill is no finding for compared machines, because it needs a maintenance window. */
 export function adviseProof(view: View): string | undefined {
   return listPowerProofs(view).some(({ record }) => record?.state === 'compared')
-    ? `prove the fencing (reboots each node): ${drillCommand}`
+    ? formatAction('FENCING_UNPROVED')
     : undefined;
 }
 

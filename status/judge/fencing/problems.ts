@@ -11,6 +11,7 @@ import { formatLocalTime } from '../cluster/pause-text.ts';
 import { act, downgradeToWarning, removeRepeatedFindings, type Problem, type Warning } from '../finding.ts';
 import { judgeFencingOf } from './devices.ts';
 import { findBlockingFencings, findPastFencingFailures, type FenceHistoryFacts } from './failed-fencing.ts';
+import { formatAction } from '../../../meta/status/codes.ts';
 
 export type FencingFacts = FenceHistoryFacts & {
   /** This node's last test of a fence device. */
@@ -113,7 +114,7 @@ function describeAge(tests: readonly DeviceTest[]): string {
 function findMissingFencing(view: View): readonly Problem[] {
   const { stonith, stonithOption = 'stonith-enabled', devices, watchdogFencing } = view;
   const hasDevice = devices.length > 0 || watchdogFencing === true;
-  const addDevice = 'cfha apply REGION.yaml; without a region file, create a fence device';
+  const addDevice = formatAction('FENCE_DEVICE_MISSING');
   if (stonith)
     return hasDevice
       ? []

@@ -19,51 +19,52 @@ const limitSeconds = 30;
 export function diagnoseDisconnectedStandby(view: View, node: NodeView, facts: Facts): Problem {
   const { name } = node;
   const code = 'STANDBY_DISCONNECTED';
-  const slot = getAttribute(view, node, 'slot');
-  if (slot === 'lost')
+  if (getAttribute(view, node, 'slot') === 'lost')
     return {
       code,
       answer: 'no',
       says: `${name} cannot stream: it was absent for longer than its slot retains WAL (max_slot_wal_keep_size)`,
       todo: act(adviseClone(name)),
     };
-  const key = `stream ${name}`;
-  const cause = slot === 'missing' ? 'the primary had no replication slot for it' : findCause(name, facts);
-  const remedy = findRemedy(cause ?? '', name, getNodeName(findPrimaryNode(view)));
+  const { says, remedy } = findCause(view, node, facts);
   return {
     code,
     answer: 'no',
-    says: `${name} does not stream from the primary${cause === undefined ? '' : `: ${cause}`}`,
-    todo: adviseOnStep(facts, { key, step: `the return of ${name} to streaming`, limitSeconds }, remedy),
+    says: `${name} does not stream from the primary${says === undefined ? '' : `: ${says}`}`,
+    todo: adviseOnStep(
+      facts,
+      { key: `stream ${name}`, step: `the return of ${name} to streaming`, limitSeconds },
+      remedy,
+    ),
   };
-}
-
-/** If packets are dropped, the standby's log has no error until TCP gives up, after two minutes. */
-function findCause(name: string, facts: Facts): string | undefined {
-  return isCutOffFromPrimary(facts, name)
-    ? "the primary's port is unreachable from there"
-    : facts.steps?.[`stream ${name}`]?.cause;
 }
 
 const adviseClone = (name: string): string =>
   `clone it: cfha rejoin ${name} --clone; or provide the WAL from an archive`;
 
-function findRemedy(cause: string, name: string, primary: string): string {
-  const remedies: readonly (readonly [RegExp, string])[] = [
+function findCause(view: View, node: NodeView, facts: Facts): { says: string | undefined; remedy: string } {
+  const { name } = node;
+  const primary = getNodeName(findPrimaryNode(view));
+  const freeSlot = `free a slot or a WAL sender on ${primary}, or raise max_replication_slots and max_wal_senders`;
+  const openPath = `open the network and the firewall from ${name} to the port of PostgreSQL on ${primary}`;
+  if (getAttribute(view, node, 'slot') === 'missing')
+    return { says: 'the primary had no replication slot for it', remedy: freeSlot };
+  // If packets are dropped, the standby's log has no error until TCP gives up, after two minutes.
+  if (isCutOffFromPrimary(facts, name))
+    return { says: "the primary's port is unreachable from there", remedy: openPath };
+  const logged = facts.steps?.[`stream ${name}`]?.cause;
+  const remediesByPostgresError: readonly (readonly [RegExp, string])[] = [
     [
       /pg_hba|password|log in|role "|certificate/,
       `repair the replication login on ${primary}. With a region file: cfha apply REGION.yaml`,
     ],
     [/already been removed/, adviseClone(name)],
-    [
-      /replication slot|max_wal_senders/,
-      `free a slot or a WAL sender on ${primary}, or raise max_replication_slots and max_wal_senders`,
-    ],
-    [
-      /refused|timed out|timeout|No route|unreachable/,
-      `open the network and the firewall from ${name} to the port of PostgreSQL on ${primary}`,
-    ],
+    [/replication slot|max_wal_senders/, freeSlot],
+    [/refused|timed out|timeout|No route|unreachable/, openPath],
   ];
-  const known = remedies.find(([pattern]) => pattern.test(cause));
-  return known?.[1] ?? `cfha restart ${name}; if that does not help: cfha explain --on ${name}`;
+  const known = remediesByPostgresError.find(([pattern]) => pattern.test(logged ?? ''));
+  return {
+    says: logged,
+    remedy: known?.[1] ?? `cfha restart ${name}; if that does not help: cfha explain --on ${name}`,
+  };
 }

@@ -11,6 +11,7 @@ import {
 } from '../../../meta/job-results.ts';
 import { act, type Problem, type Remedy, type Warning } from '../finding.ts';
 import { formatLocalTime } from '../cluster/pause-text.ts';
+import { formatAction } from '../../../meta/status/codes.ts';
 
 /** Returns a problem for each node on which the last `cfha scan` has found damaged data. */
 export function findDamagedNodes(view: View): readonly Problem[] {
@@ -37,7 +38,7 @@ function adviseOnDamage(node: string, primary: string | undefined): Remedy {
 export function findFailedScans({ nodes }: View): readonly Warning[] {
   return nodes.flatMap(({ name: node, attributes }) => {
     const problem = readJobResult(attributes, 'scanrun')?.problem;
-    const todo = act(`journalctl -u cfha-scan on ${node}, then cfha scan --on ${node}`);
+    const todo = act(formatAction('SCAN_FAILED', node));
     return problem === undefined
       ? []
       : { code: 'SCAN_FAILED', node, says: `the last scan of ${node} has failed: ${cleanLine(problem)}`, todo };

@@ -1,10 +1,10 @@
 // Warns of a node whose watcher cannot protect the virtual IP. Pure.
 import { getOwn } from '../../../lib/own-property.ts';
-import { watcherName } from '../../../meta/watcher.ts';
 import { readEntries } from '../../facts/topic.ts';
 import { networkProgramsTopic } from '../../facts/topics/network.ts';
 import { act, type Warning } from '../finding.ts';
 import type { Servers } from '../servers/members.ts';
+import { formatAction } from '../../../meta/status/codes.ts';
 
 export function findUnguardedAddresses({ members, measurements }: Servers): readonly Warning[] {
   return members.flatMap((member) => {
@@ -14,7 +14,7 @@ export function findUnguardedAddresses({ members, measurements }: Servers): read
       code: 'ADDRESS_UNGUARDED',
       node: member.name,
       says: `the watcher of ${member.name} cannot run ip, so neither a lost clients’ network nor a second copy of the virtual IP would be handled: ${failure}`,
-      todo: act(`journalctl -t ${watcherName}`, member.name),
+      todo: act(formatAction('ADDRESS_UNGUARDED'), member.name),
     };
   });
 }

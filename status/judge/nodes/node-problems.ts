@@ -16,6 +16,7 @@ import { adviseOnAbsentNode, adviseOnOperation, adviseOnOwnConstraint } from '..
 import { isDisabled, isStoppedByCommand, stoppedRegion } from '../../../lib/pacemaker/stop-record.ts';
 import { describeRecovery } from './recovery.ts';
 import { isFollowing } from '../../../lib/pacemaker/standbys.ts';
+import { formatAction } from '../../../meta/status/codes.ts';
 
 type NodeFacts = StepFacts & Servers;
 
@@ -37,7 +38,12 @@ function diagnoseNode(view: View, node: NodeView, facts: NodeFacts): readonly Pr
     ];
   if (node.standby)
     return [
-      { code: 'NODE_IN_STANDBY', answer: 'no', says: `${name} is in standby`, todo: act(`cfha unstandby ${name}`) },
+      {
+        code: 'NODE_IN_STANDBY',
+        answer: 'no',
+        says: `${name} is in standby`,
+        todo: act(formatAction('NODE_IN_STANDBY', name)),
+      },
     ];
   const recovery = describeRecovery(view, node, facts.now);
   if (recovery !== undefined)

@@ -3,7 +3,7 @@ import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
 import { unknownWriteCode } from '../../../meta/status/problems.ts';
 import type { CommitResult } from '../../facts/commit.ts';
 import { act, actIfLasting, type Problem, type Remedy } from '../finding.ts';
-import { adviseRepair } from './storage.ts';
+import { formatAction } from '../../../meta/status/codes.ts';
 
 /** If a commit has waited this long, the region is not writable. A shorter wait may be a busy disk. */
 export const maxCommitWaitSeconds = 5;
@@ -22,9 +22,7 @@ export function findCommitProblem(result: CommitResult, primary: string): Proble
         code: 'CONNECTIONS_FULL',
         answer: 'no',
         says: `new clients are refused, because all connections of ${primary} are in use (max_connections)`,
-        todo: act(
-          `close connections of the application, or raise max_connections; pg_stat_activity on ${primary} lists them`,
-        ),
+        todo: act(formatAction('CONNECTIONS_FULL', primary)),
       };
     case 'failed':
       return {
@@ -63,7 +61,7 @@ function judgeWait({ seconds, event }: Extract<CommitResult, { outcome: 'waits' 
       says: `${says} for a synchronous standby (SyncRep)`,
       todo: undefined,
     };
-  const todo = /^(wal|slru|xact)/i.test(event ?? '') ? act(adviseRepair(primary)) : undefined;
+  const todo = /^(wal|slru|xact)/i.test(event ?? '') ? act(formatAction('STORAGE_STALLED', primary)) : undefined;
   return { code: 'COMMIT_FAILS', answer: 'no', says: `${says} (${event ?? 'no wait event'})`, todo };
 }
 

@@ -3,18 +3,16 @@ import { feedServiceFiles, feedServiceName } from '../../../meta/feed/service.ts
 import { feedServiceTopic } from '../../facts/topics/feed-service.ts';
 import { act, type Warning } from '../finding.ts';
 import { readValue, type Servers } from './members.ts';
-
-const warningsByState = {
-  stopped: { code: 'FEED_REPAIR_STOPPED', command: `systemctl restart ${feedServiceName}` },
-  failing: { code: 'FEED_REPAIR_FAILING', command: `cfha feed status ${feedServiceFiles.feed}` },
-} as const;
+import { formatAction } from '../../../meta/status/codes.ts';
 
 export function findFeedServiceWarnings(servers: Servers): readonly Warning[] {
   return servers.members.flatMap((node): Warning | [] => {
     const verdict = readValue(servers, node, feedServiceTopic);
     if (verdict === undefined || verdict.state === 'working') return [];
-    const { code, command } = warningsByState[verdict.state];
-    const todo = act(`journalctl -u ${feedServiceName}, then ${command}`, node.name);
+    const isStopped = verdict.state === 'stopped';
+    const code = isStopped ? 'FEED_REPAIR_STOPPED' : 'FEED_REPAIR_FAILING';
+    const inspect = `journalctl -u ${feedServiceName}, then cfha feed status ${feedServiceFiles.feed}`;
+    const todo = act(isStopped ? formatAction('FEED_REPAIR_STOPPED') : inspect, node.name);
     return { code, node: node.name, says: `the repair service on ${node.name} ${verdict.says}`, todo };
   });
 }

@@ -13,12 +13,13 @@ export type OwnServerFacts = Pick<StatusFacts, 'local' | 'certificateExpiry' | '
   readonly verifiesCertificates: boolean;
 };
 
-export function findOwnServerProblems(facts: OwnServerFacts): readonly Problem[] {
+/** `node`: the server's name, for problems that other nodes will show. */
+export function findOwnServerProblems(facts: OwnServerFacts, node?: string): readonly Problem[] {
   return [
-    ...(facts.verifiesCertificates ? findCertificateExpiry(facts) : []),
+    ...(facts.verifiesCertificates ? findCertificateExpiry(facts, node) : []),
     ...findUnlimitedSlots(facts),
     ...findCloneObstacle(facts),
-    ...findUnusedSlots(facts),
+    ...findUnusedSlots(facts, node),
   ];
 }
 
@@ -30,9 +31,8 @@ export function findProblemsOfServers(facts: OwnServerFacts & Servers): readonly
       code: one.code,
       node: member.name,
       answer: 'unsure',
-      // The node has worded the finding for itself.
-      says: one.says.replace('unsure: ', '').replace(/this (node|standby)/, member.name),
-      todo: act(one.todo.replace('here:', `on ${member.name}:`)),
+      says: one.says,
+      todo: act(one.todo),
     })),
   );
   return [...own, ...published.filter(({ code }) => own.every((one) => one.code !== code))];
@@ -65,12 +65,14 @@ function findCloneObstacle({ copyObstacle }: OwnServerFacts): readonly Problem[]
   return [{ code: 'CLONE_IMPOSSIBLE', answer: 'unsure', says, todo }];
 }
 
-function findUnusedSlots({ local }: OwnServerFacts): readonly Problem[] {
+function findUnusedSlots({ local }: OwnServerFacts, node: string | undefined): readonly Problem[] {
   const names = local?.inRecovery === true ? local.slots.flatMap((slot) => (slot.isUnused ? slot.name : [])) : [];
   if (names.length === 0) return [];
-  const says = `logical slots of a former primary retain WAL on this standby: ${names.join(', ')}`;
+  const says = `logical slots of a former primary retain WAL on ${node ?? 'this standby'}: ${names.join(', ')}`;
   const drops = names.map((name) => `pg_drop_replication_slot('${name}')`).join(', ');
-  const todo = actWithLoss(`if no client will read them again, here: select ${drops}; or set logical_slots=drop`);
+  const todo = actWithLoss(
+    `if no client will read them again, ${node === undefined ? 'here' : `on ${node}`}: select ${drops}; or set logical_slots=drop`,
+  );
   return [{ code: 'SLOTS_UNUSED', answer: 'unsure', says, todo }];
 }
 

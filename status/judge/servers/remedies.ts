@@ -1,5 +1,6 @@
 // The remedies that depend on who manages the servers. Pure.
 import { act, type Remedy } from '../finding.ts';
+import { formatAction } from '../../../meta/status/codes.ts';
 
 export type ManagerRemedies = Readonly<
   Record<'restart' | 'clone' | 'switchToIntactCopy' | 'repairReplicationLogin', (node: string) => Remedy> &
@@ -7,7 +8,7 @@ export type ManagerRemedies = Readonly<
 >;
 
 export const regionRemedies: ManagerRemedies = {
-  restart: (node) => act(`cfha restart ${node}`),
+  restart: (node) => act(formatAction('RESTART_PENDING', node)),
   clone: (node) => act(`cfha rejoin ${node} --clone`),
   switchToIntactCopy: (node) => ({
     kind: 'act',
@@ -16,7 +17,7 @@ export const regionRemedies: ManagerRemedies = {
   }),
   repairReplicationLogin: (node) =>
     act(`repair the replication login on ${node}. With a region file: cfha apply REGION.yaml`),
-  renewCertificate: act('renew it: cfha certificates REGION.yaml --renew, then cfha apply REGION.yaml'),
+  renewCertificate: act(formatAction('CERTIFICATE_EXPIRES')),
   installCertificate: act('cfha apply REGION.yaml'),
 };
 

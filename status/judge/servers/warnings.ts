@@ -11,6 +11,7 @@ import { lagLimits, maxLagSeconds } from '../../../lib/postgres/lag-limits.ts';
 import type { HealthState, SlotState } from '../../../lib/postgres/server/health-state.ts';
 import { minSlotSafeBytes } from '../../../meta/status/warnings.ts';
 import { act, type Warning } from '../finding.ts';
+import { formatAction } from '../../../meta/status/codes.ts';
 
 /**
  * Returns the warnings about archiving, the version, replication slots and lag. `node`: the name of the server's node.
@@ -20,7 +21,7 @@ export function findServerWarnings(state: HealthState, node: string): readonly W
     code: 'ARCHIVE_FAILING',
     node,
     says: `${node} cannot archive WAL, so pg_wal grows until the disk is full`,
-    todo: act(`read the error in the PostgreSQL log on ${node}`),
+    todo: act(formatAction('ARCHIVE_FAILING', node)),
   };
   return [
     ...(!state.inRecovery && isArchiveFailing(state) ? [archive] : []),

@@ -16,6 +16,7 @@ import { adviseOnSilentServer } from '../../judge/advice/step-advice.ts';
 import { selectAdvice } from '../../report/advice.ts';
 import { adviseOnLoss } from '../../report/losses.ts';
 import { formatRemedy } from '../../report/wording.ts';
+import { formatAction, type ActionCode } from '../../../meta/status/codes.ts';
 
 /**
  * The answer of `cfha serve` to GET /status. `region`: the output of `cfha status --json` for that node's cluster, if
@@ -43,7 +44,12 @@ export const nodeStatusSchema = z.object({
 });
 
 export type NodeStatus = z.infer<typeof nodeStatusSchema>;
-export type FailedEndpoint = { readonly host: string; readonly problem: string; readonly slow?: true };
+export type FailedEndpoint = {
+  readonly host: string;
+  readonly problem: string;
+  readonly slow?: true;
+  readonly unreachable?: true;
+};
 
 const noSentences = {
   write: undefined,
@@ -70,10 +76,11 @@ export function combineStatus(answers: readonly NodeStatus[], silent: readonly F
   ]);
   const warnings = removeRepeatedProblems([
     ...silent.map(({ host, problem, slow }) =>
-      createProblem('ENDPOINT_SILENT', host, [
+      createProblem(
+        'ENDPOINT_SILENT',
+        host,
         `the endpoint on ${host} ${slow ? `is ${problem}` : `does not answer (${problem})`}`,
-        `systemctl status cfha-serve, on ${host}`,
-      ]),
+      ),
     ),
     ...(silent.length === 0 ? findUnqueriedNodes(base, answers) : []),
     ...answers.flatMap(({ server, region }) => [...server.warnings, ...(region?.warnings ?? [])]),
@@ -85,24 +92,14 @@ export function combineStatus(answers: readonly NodeStatus[], silent: readonly F
   return { ...status, ...selectExitCodeAndAdvice(status), ...(!isConfirmed && noSentences) };
 }
 
-const countLosses = (discarded: StatusObject['discarded']): number => discarded?.length ?? 0;
-
-function selectExitCodeAndAdvice({
-  writable,
-  not_writable: reason,
-  problems,
-  warnings,
-  todo,
-  conditions,
-  discarded,
-}: StatusObject): Pick<StatusObject, 'code' | 'todo'> {
-  const all = [...problems, ...warnings];
-  const advice = selectAdvice(all) ?? todo;
-  if (writable) return { code: all.length + countLosses(discarded) === 0 ? 0 : 3, todo: advice };
-  return {
-    code: reason === unknownWriteCode ? 3 : 4,
-    todo: hasOwnRemedy(conditions) || reason === 'STORAGE_STALLED' ? todo : advice,
-  };
+function selectExitCodeAndAdvice(status: StatusObject): Pick<StatusObject, 'code' | 'todo' | 'has_todo'> {
+  const { writable, not_writable: reason, conditions, discarded } = status;
+  const all = [...status.problems, ...status.warnings];
+  const advice = selectAdvice(all) ?? status.todo;
+  if (writable && all.length + (discarded?.length ?? 0) === 0) return { code: 0, todo: advice };
+  if (writable) return { code: 3, todo: advice, has_todo: true };
+  const todo = hasOwnRemedy(conditions) || reason === 'STORAGE_STALLED' ? status.todo : advice;
+  return { code: reason === unknownWriteCode ? 3 : 4, todo, has_todo: true };
 }
 
 /** What keeps clients from writing is in neither list, so only the node's own advice has its remedy. */
@@ -110,12 +107,9 @@ function hasOwnRemedy(conditions: readonly ReportedCondition[] = []): boolean {
   return conditions.some(({ effect, state }) => effect === 'writing' && state === 'broken');
 }
 
-const createProblem = (code: string, node: string, [says, todo]: readonly [string, string]): ReportedProblem => ({
-  code,
-  node,
-  says,
-  todo,
-});
+function createProblem(code: ActionCode, node: string, says: string): ReportedProblem {
+  return { code, node, says, todo: formatAction(code, node) };
+}
 
 /**
  * Returns the status fields for an outage: the cluster records a primary, but no endpoint reports a writable server. If
@@ -129,7 +123,7 @@ function detectOutage(
 ): Partial<StatusObject> {
   const node = primary ?? '';
   const hasAnswered = answers.some((one) => isSameNode(one.node, node));
-  const isUnreachable = silent.length > 0 && silent.every(({ problem }) => /no answer within|UNREACH/.test(problem));
+  const isUnreachable = silent.length > 0 && silent.every(({ unreachable }) => unreachable);
   if (!hasAnswered && !isUnreachable)
     return silent.some(({ slow }) => slow) ? { writable: false, not_writable: unknownWriteCode } : {};
   const says = `the primary on ${node} does not answer, or does not accept writes; Pacemaker has not reacted yet`;
@@ -154,24 +148,16 @@ function findUnqueriedNodes({ nodes }: StatusObject, answers: readonly NodeStatu
 
 function findSeveralPrimaries([first, second]: readonly NodeStatus[]): readonly ReportedProblem[] {
   if (first === undefined || second === undefined || isSameNode(first.node, second.node)) return [];
-  return [
-    createProblem('PRIMARIES_SEVERAL', first.node, [
-      `${first.node} and ${second.node} both accept writes`,
-      `cfha status, on ${first.node}`,
-    ]),
-  ];
+  const says = `${first.node} and ${second.node} both accept writes`;
+  return [{ code: 'PRIMARIES_SEVERAL', node: first.node, says, todo: `cfha status, on ${first.node}` }];
 }
 
 function findServerProblem({ node, server, region, cluster_problem: cluster }: NodeStatus): readonly ReportedProblem[] {
-  const command = region === null && cluster === null ? `cfha sites status, on ${node}` : `cfha explain --on ${node}`;
+  const todo = region === null && cluster === null ? `cfha sites status, on ${node}` : `cfha explain --on ${node}`;
   if (server.failure !== null)
-    return [
-      createProblem('SERVER_SILENT', node, [`the server on ${node} does not answer (${server.failure})`, command]),
-    ];
-  const isDisconnected = server.role === 'standby' && server.lag_bytes === null;
-  return isDisconnected
-    ? [createProblem('STANDBY_DISCONNECTED', node, [`${node} does not stream from a primary`, command])]
-    : [];
+    return [{ code: 'SERVER_SILENT', node, says: `the server on ${node} does not answer (${server.failure})`, todo }];
+  if (server.role !== 'standby' || server.lag_bytes !== null) return [];
+  return [{ code: 'STANDBY_DISCONNECTED', node, says: `${node} does not stream from a primary`, todo }];
 }
 
 function isFromReader({ node }: NodeStatus, { nodes }: StatusObject): boolean {
@@ -186,14 +172,7 @@ function findReaderWarning(answer: NodeStatus, { nodes }: StatusObject): readonl
 }
 
 function findClusterProblem({ node, cluster_problem: problem }: NodeStatus): readonly ReportedProblem[] {
-  return problem === null
-    ? []
-    : [
-        createProblem('CLUSTER_SILENT', node, [
-          `${node}: ${problem}`,
-          `systemctl status pacemaker cfha-status, on ${node}`,
-        ]),
-      ];
+  return problem === null ? [] : [createProblem('CLUSTER_SILENT', node, `${node}: ${problem}`)];
 }
 
 function removeRepeatedProblems(problems: readonly ReportedProblem[]): ReportedProblem[] {
@@ -210,19 +189,17 @@ function buildStatusWithoutCluster(answers: readonly NodeStatus[], writer: NodeS
   const todo = answers.some((one) => one.cluster_problem !== null)
     ? 'cfha status, on a node: it tells whether the cluster was stopped on purpose'
     : 'cfha sites status, on a site';
-  const [code, says] =
-    writer === undefined
-      ? ['PRIMARY_MISSING', 'no server accepts writes']
-      : ['STANDBY_DISCONNECTED', 'no standby streams'];
+  const code = writer === undefined ? 'PRIMARY_MISSING' : 'STANDBY_DISCONNECTED';
+  const says = writer === undefined ? 'no server accepts writes' : 'no standby streams';
   return {
     code: 0,
     address: null,
     change: null,
     warnings: [],
     todo: 'nothing',
-    ...(writer === undefined
-      ? { writable: false, not_writable: code, primary: null }
-      : { writable: true, not_writable: null, primary: writer.node }),
+    writable: writer !== undefined,
+    not_writable: writer === undefined ? code : null,
+    primary: writer?.node ?? null,
     loss_bytes: lags.length === 0 ? null : Math.min(...lags),
     problems: writer !== undefined && lags.length > 0 ? [] : [{ code, node: null, says, todo }],
     nodes: answers.map(({ node, server }) => ({
@@ -247,17 +224,10 @@ function addSiteVerdicts(base: StatusObject, answers: readonly NodeStatus[]): St
     ...base.problems,
   ];
   const losses = answers.flatMap(({ site }) => site?.status?.discarded ?? []);
-  const discarded = [...new Map(losses.map((one) => [one.says, one])).values()];
+  const discarded = [...new Map(losses.map((one) => [`${one.node} ${one.folder}`, one])).values()];
   const own = answers.find(({ node }) => node === base.primary)?.site?.status;
   const todo = base.problems.length === 0 && discarded[0] ? adviseOnLoss(discarded[0].node) : base.todo;
   if (own === undefined || own.writable) return { ...base, problems, discarded, todo };
-  return {
-    ...base,
-    problems,
-    discarded,
-    writable: false,
-    not_writable: own.not_writable,
-    conditions: own.conditions,
-    todo: own.todo,
-  };
+  const { not_writable, conditions } = own;
+  return { ...base, problems, discarded, writable: false, not_writable, conditions, todo: own.todo };
 }

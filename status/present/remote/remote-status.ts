@@ -4,8 +4,7 @@ import type { Patience } from '../../../lib/command/patience.ts';
 import { cleanLine } from '../../../lib/host/foreign-text.ts';
 import type { Output } from '../../../lib/host/terminal.ts';
 import { parseJson } from '../../../lib/json.ts';
-import { stoppedRegionMessage } from '../../../lib/pacemaker/stop-record.ts';
-import { describeVerdict } from '../../report/status-object.ts';
+import { formatBriefTodo, describeVerdict } from '../../report/status-object.ts';
 
 export type RemoteRegion = {
   /** The name of the region, or its file. */
@@ -18,8 +17,8 @@ export type RemoteRegion = {
 export type StatusQuestion = Patience & Readonly<{ verbose?: boolean | undefined }>;
 
 export type NodeReport = { readonly code: number; readonly node: string; readonly stdout: string };
-/** `slow`: a node is reached, but its status takes too long. */
-type MissingReport = { readonly code: 1; readonly problem: string; readonly slow: boolean };
+/** `slow`: a node is reached, but its status takes too long. `stopped`: the region was stopped with `cfha stop`. */
+type MissingReport = { readonly code: 1; readonly problem: string; readonly slow: boolean; readonly stopped?: true };
 
 export type RemoteAnswer = NodeReport | MissingReport;
 
@@ -54,8 +53,8 @@ export function findWorstExitCode(codes: readonly number[]): number {
   return [4, 1, 3].find((code) => codes.includes(code)) ?? 0;
 }
 
-function describeMissingReport({ problem, slow }: MissingReport): string {
-  if (problem === stoppedRegionMessage) return problem;
+function describeMissingReport({ problem, slow, stopped }: MissingReport): string {
+  if (stopped) return problem;
   return `${slow ? 'no status in time' : 'no node answers'}: ${problem}`;
 }
 
@@ -67,15 +66,14 @@ function formatJsonLine(region: string, answer: RemoteAnswer): string {
 /** Returns one line: the region, its verdict, the primary and what to do. */
 function formatRegionSummary(name: string, answer: RemoteAnswer): string {
   const format = (verdict: string, text: string) => `${name.padEnd(16)} ${verdict.padEnd(16)} ${cleanLine(text)}\n`;
-  if ('problem' in answer)
-    return format(
-      answer.problem === stoppedRegionMessage ? 'STOPPED' : answer.slow ? 'SLOW' : 'NO ANSWER',
-      answer.problem,
-    );
-  const { primary, todo, problems } = parseObject(answer.stdout);
+  if ('problem' in answer) {
+    if (answer.stopped) return format('STOPPED', answer.problem);
+    return format(answer.slow ? 'SLOW' : 'NO ANSWER', answer.problem);
+  }
+  const { code } = answer;
+  const { primary, problems, ...status } = parseObject(answer.stdout);
   const at = typeof primary === 'string' ? `primary ${primary}` : 'no primary';
-  const next = typeof todo === 'string' && todo !== 'nothing' ? `; ${todo}` : '';
-  return format(describeVerdict({ code: answer.code, problems }), at + next);
+  return format(describeVerdict({ code, problems }), at + formatBriefTodo({ ...status, code }));
 }
 
 export function parseObject(text: string): Readonly<Record<string, unknown>> {

@@ -56,7 +56,8 @@ function readReport(node: string, answer: Awaited<ReturnType<typeof askPatiently
 async function queryNodes({ names, run }: Hosts, json: boolean, question: StatusQuestion): Promise<RemoteAnswer> {
   const textOptions = question.verbose === true ? ['--verbose'] : [];
   const call = { argv: ['cfha', 'status', ...(json ? ['--json'] : textOptions)], timeoutMs: answerTimeoutMs } as const;
-  const [reports, silences]: [NodeReport[], Silence[]] = [[], []];
+  const reports: NodeReport[] = [];
+  const silences: Silence[] = [];
   const enough = Promise.withResolvers<undefined>();
   const ask = async (host: string): Promise<void> => {
     const answer = readReport(host, await askPatiently({ run, host }, call, question));
@@ -71,24 +72,20 @@ async function queryNodes({ names, run }: Hosts, json: boolean, question: Status
       Number(refersToPeer(a)) - Number(refersToPeer(b)) ||
       names.indexOf(a.node) - names.indexOf(b.node),
   );
-  if (worst === undefined)
-    return { code: 1, problem: summariseProblems(silences), slow: silences.some(({ slow }) => slow) };
+  if (worst === undefined) return summariseSilences(silences);
   const [silence] = silences;
   return worst.code === 0 && silence !== undefined ? addMissingReportWarning(worst, silence, json) : worst;
 }
 
-function summariseProblems(silences: readonly Silence[]): string {
-  if (silences.every(({ problem }) => problem.endsWith(stoppedRegionMessage))) return stoppedRegionMessage;
-  const alike = Map.groupBy(silences, ({ problem }) => problem);
-  return [...alike]
-    .map(
-      ([problem, group]) =>
-        `${group
-          .map(({ node }) => node)
-          .toSorted()
-          .join(', ')}: ${problem}`,
-    )
-    .join('; ');
+function summariseSilences(silences: readonly Silence[]): RemoteAnswer {
+  // A node without a report has only its error message to tell that the region is stopped.
+  if (silences.every(({ problem }) => problem.endsWith(stoppedRegionMessage)))
+    return { code: 1, problem: stoppedRegionMessage, slow: false, stopped: true };
+  const groups = [...Map.groupBy(silences, ({ problem }) => problem)].map(([problem, group]) => {
+    const nodes = group.map(({ node }) => node).toSorted();
+    return `${nodes.join(', ')}: ${problem}`;
+  });
+  return { code: 1, problem: groups.join('; '), slow: silences.some(({ slow }) => slow) };
 }
 
 /** A healthy report of one node lacks the warnings of other nodes, such as a failing archive. */
@@ -102,7 +99,7 @@ function addMissingReportWarning(
     : [`${silent} sends no report over ssh`, `ssh ${silent} cfha status`];
   const warnings = [{ code: 'ENDPOINT_SILENT', node: silent, says, todo }];
   const text = json
-    ? JSON.stringify({ ...parseObject(stdout), code: 3, warnings, todo })
+    ? JSON.stringify({ ...parseObject(stdout), code: 3, warnings, todo, has_todo: true })
     : `${stdout}Warning: ${says}, so its warnings are missing [ENDPOINT_SILENT]. Run: ${todo}\n`;
   return { code: 3, node, stdout: text };
 }

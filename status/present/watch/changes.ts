@@ -32,6 +32,6 @@ function describeNewPhase(before: StatusObject, { change }: StatusObject): reado
 }
 
 function listProblems({ problems, warnings }: StatusObject): readonly string[] {
-  const named = [...problems, ...warnings].map(({ code, node }) => (node === null ? code : `${code}, ${node}`));
-  return [...new Set(named)].filter((problem) => !problem.startsWith('CHANGE_UNDER_WAY'));
+  const lasting = [...problems, ...warnings].filter(({ code }) => code !== 'CHANGE_UNDER_WAY');
+  return [...new Set(lasting.map(({ code, node }) => (node === null ? code : `${code}, ${node}`)))];
 }

@@ -1,5 +1,5 @@
 // The screen of `cfha status --watch`, as lines for a terminal of any size. Pure.
-import { describeVerdict, type StatusObject } from '../../report/status-object.ts';
+import { formatBriefTodo, describeVerdict, type StatusObject } from '../../report/status-object.ts';
 import { formatAnswer, formatStatus } from '../status-text.ts';
 
 export type WatchedRegion = {
@@ -75,7 +75,7 @@ function describeRegion({ report, problem, atMs }: WatchedRegion, nowMs: number)
   if (report === undefined) return '';
   const primary = report.primary === null ? 'no primary' : `primary ${report.primary}`;
   if (report.change !== null) return `${primary}; ${report.change.phase} of ${report.change.node}`;
-  return report.todo === 'nothing' ? primary : `${primary}; ${report.todo}`;
+  return primary + formatBriefTodo(report);
 }
 
 /** Returns the lines of one region. */

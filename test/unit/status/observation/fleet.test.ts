@@ -28,11 +28,11 @@ describe('the status from endpoints', () => {
   ])('of a pair with %s', (_, findings, code) => expect(combineStatus(findings.map(answer), []).code).toBe(code));
 
   it.each([
-    ['no answer within 0.95 s', 4],
-    ['connect ECONNREFUSED', 3],
-  ])('does not trust a healthy record if the primary’s endpoint has: %s', (problem, code) => {
+    ['no sign of life', { unreachable: true }, 4],
+    ['a refusal', {}, 3],
+  ] as const)('does not trust a healthy record if the primary’s endpoint has: %s', (problem, more, code) => {
     const region = combineStatus([primary, standby].map(answer), []);
-    expect(combineStatus([{ ...answer(standby, 1), region }], [{ host: 'db1', problem }]).code).toBe(code);
+    expect(combineStatus([{ ...answer(standby, 1), region }], [{ host: 'db1', problem, ...more }]).code).toBe(code);
   });
 
   it.each([

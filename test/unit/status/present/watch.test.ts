@@ -31,10 +31,11 @@ const failing: StatusObject = {
     {
       code: 'CHANGE_UNDER_WAY',
       node: 'db1',
+      answer: 'not yet',
       says: 'not yet: db1 has left the cluster and is being fenced. After that, db2 is promoted',
       todo: '',
     },
-    { code: 'NODE_OFFLINE', node: 'db1', says: 'no: db1 is not in the cluster', todo: '' },
+    { code: 'NODE_OFFLINE', node: 'db1', answer: 'no', says: 'no: db1 is not in the cluster', todo: '' },
   ],
 };
 const nowMs = new Date('2026-12-24T13:00:09').getTime();
