@@ -18,13 +18,19 @@ export type Attention = Readonly<{
 }>;
 
 export function createAttention(readClockMs: () => number): Attention {
-  let [roles, changedMs] = ['', readClockMs()];
-  let [known, askedMs] = [[] as readonly number[], -Infinity];
-  let [hasRequest, hasRivals] = [false, false];
+  let roles = '';
+  let changedMs = readClockMs();
+  let known: readonly number[] = [];
+  let askedMs = -Infinity;
+  let hasRequest = false;
+  let hasRivals = false;
   const isUnsettled = (): boolean => readClockMs() - changedMs < unsettledForMs;
   return {
     follow: (view, askedTimes) => {
-      if (roles !== describeRoles({ view })) [roles, changedMs] = [describeRoles({ view }), readClockMs()];
+      if (roles !== describeRoles({ view })) {
+        roles = describeRoles({ view });
+        changedMs = readClockMs();
+      }
       if (askedTimes.some((ms) => !known.includes(ms))) askedMs = readClockMs();
       known = askedTimes;
       hasRequest = readRequest(view) !== '';

@@ -58,7 +58,8 @@ export function createClusterMemory(
   };
   return (exec) => async (command) => {
     if (!isQuery(command.argv)) return exec(command);
-    const [key, atMs] = [command.argv.join(' '), readClockMs()];
+    const key = command.argv.join(' ');
+    const atMs = readClockMs();
     const known = answers.get(key);
     if (known !== undefined && atMs - known.atMs < maxAgeMs && isUnchanged(known)) return known.result;
     answers.delete(key);

@@ -67,12 +67,16 @@ export function startMeasuring(schedule: Schedule, readClockMs: () => number): M
   let entry: Entry = {};
   let startedMs: number | undefined;
   /** A resting node may put the next measurement off until `latestMs`. */
-  let [dueMs, latestMs] = [0, 0];
-  let [measuredSinceRest, turns] = [Infinity, 1];
+  let dueMs = 0;
+  let latestMs = 0;
+  let measuredSinceRest = Infinity;
+  let turns = 1;
   let roles = '';
   let request: string | undefined;
   const run = async (context: MeasureContext): Promise<void> => {
-    [startedMs, roles, request] = [readClockMs(), describeNodes(context), readRequest(context.view) || undefined];
+    startedMs = readClockMs();
+    roles = describeNodes(context);
+    request = readRequest(context.view) || undefined;
     const role = topic.perRole === true ? findNode(context.view, context.node)?.role : undefined;
     entry = await Promise.try(measure, context).then(
       (value) => ({ value, role, request }),
@@ -81,7 +85,8 @@ export function startMeasuring(schedule: Schedule, readClockMs: () => number): M
     const isRetry = entry.failure !== undefined || isUrgent?.() === true;
     dueMs = readClockMs() + (isRetry ? Math.min(intervalMs, retryMs) : intervalMs);
     latestMs = isRetry ? dueMs : dueMs + restMs - intervalMs;
-    [measuredSinceRest, turns] = [measuredSinceRest + 1, countTurns(entry.value)];
+    measuredSinceRest += 1;
+    turns = countTurns(entry.value);
     startedMs = undefined;
   };
   const hasNews = (context: MeasureContext): boolean =>
@@ -93,9 +98,15 @@ export function startMeasuring(schedule: Schedule, readClockMs: () => number): M
       if (startedMs !== undefined) return;
       const nowMs = readClockMs();
       // After a time without measurements, as in a suspended process, the last result says nothing about the present.
-      if (nowMs > dueMs + limitMs + retryMs) [entry, latestMs] = [{}, 0];
+      if (nowMs > dueMs + limitMs + retryMs) {
+        entry = {};
+        latestMs = 0;
+      }
       if (hasNews(context) || nowMs >= (isResting ? latestMs : dueMs)) void run(context);
-      else if (nowMs >= dueMs) [dueMs, measuredSinceRest] = [nowMs, 0];
+      else if (nowMs >= dueMs) {
+        dueMs = nowMs;
+        measuredSinceRest = 0;
+      }
     },
     isBehind: () => measuredSinceRest === 0 && !isOverdue(),
     readEntry: (isResting = false) => {

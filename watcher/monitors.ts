@@ -82,7 +82,8 @@ export function leaveSomeMonitorsToAgent(
   checkMonitor: MonitorCheck,
   readClockMs: () => number = monotonicMs,
 ): MonitorCheck {
-  let [agentDueMs, resumeMs] = [0, 0];
+  let agentDueMs = 0;
+  let resumeMs = 0;
   return async (pid) => {
     const startMs = readClockMs();
     if (startMs < resumeMs || startMs >= agentDueMs) {

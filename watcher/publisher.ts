@@ -46,16 +46,22 @@ export async function publishMeasurements(
     ...measurers.map((one) => startMeasuring(obeyTurnOff(one), monotonicMs)),
     ...actors.map((one) => startActing(one, monotonicMs)),
   ];
-  const [send, attention] = [createSender(context.exec), createAttention(monotonicMs)];
-  let [region, readMs, roles] = [undefined as MeasureContext | undefined, 0, ''];
-  const [toFollow, toPublish] = [createAlarm(), createAlarm()];
+  const send = createSender(context.exec);
+  const attention = createAttention(monotonicMs);
+  let region: MeasureContext | undefined;
+  let readMs = 0;
+  let roles = '';
+  const toFollow = createAlarm();
+  const toPublish = createAlarm();
   const notice = noticeRequests(defaultLogPath, toFollow.ring);
   const isWaking = (): boolean => !attention.mayRest() && topics.some((one) => one.isBehind());
   const isAwaited = (): boolean => region !== undefined && (attention.isRequested() || isWaking());
   const follow = async (): Promise<void> => {
     const wasResting = attention.mayRest();
     const [read, askedTimes] = await Promise.all([context.readRegion(), readAskedTimes(context.exec)]);
-    [region, readMs, roles] = [{ ...context, ...read }, monotonicMs(), describeRoles(read)];
+    region = { ...context, ...read };
+    readMs = monotonicMs();
+    roles = describeRoles(read);
     attention.follow(read.view, askedTimes);
     if (isAwaited() || wasResting !== attention.mayRest()) toPublish.ring();
     notice.renew();

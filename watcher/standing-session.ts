@@ -44,7 +44,8 @@ export function createStandingSession(): StandingSession {
     if (kept?.key === key) return kept;
     end();
     const session = await openSession(target, (broken) => (broken === kept?.session ? end() : undefined));
-    const prepared: Prepared = (kept = { session, key });
+    const prepared: Prepared = { session, key };
+    kept = prepared;
     prepared.mayStay = (await session.query(`prepare repeated as ${sql}; ${setUpSql}`))[0]?.['may_stay'] === true;
     return prepared;
   };

@@ -10,12 +10,11 @@ type Context = { readonly exec: Exec; readonly log: (line: string) => void };
 
 export function createBackupTask(): Actor {
   let see: ReturnType<typeof createBackupStarter> | undefined;
-  return {
-    topic: { name: 'backupStart' },
-    intervalMs: 0,
-    limitMs: 10_000,
-    act: (context) => (see ??= createBackupStarter(context))(context),
+  const act: Actor['act'] = (context) => {
+    see ??= createBackupStarter(context);
+    return see(context);
   };
+  return { topic: { name: 'backupStart' }, intervalMs: 0, limitMs: 10_000, act };
 }
 
 /** Returns a function that must get each reading of the region. */

@@ -8,9 +8,8 @@ import {
   type NodeView,
   type View,
 } from '../../lib/pacemaker/cib/region-view.ts';
-import { isTrue } from '../../lib/pacemaker/cib/values.ts';
 import { readLastFailure, type LastFailure } from '../../lib/pacemaker/last-failure.ts';
-import { listSuccessors } from '../../status/judge/cluster/storage-rules.ts';
+import { isUnmanaged, listCurrentStandbys } from '../../status/judge/cluster/storage-rules.ts';
 import { hasClearableFailure } from '../../status/judge/nodes/clearable-failure.ts';
 import { isTurnedOff } from '../../meta/automatic/turn-off.ts';
 import type { LocalView } from './rules.ts';
@@ -38,13 +37,7 @@ function findNextRole(view: View, own: NodeView, isOverdue: boolean): keyof type
     ({ role, pendingOperation }) => role === 'Promoted' || pendingOperation === 'promote',
   );
   if (isReplaced || getAttribute(view, own, 'dataStatus') !== 'LATEST') return undefined;
-  return isOverdue || !hasSuccessor(view) ? 'primary' : undefined;
-}
-
-/** Judges by the CIB alone, as if the storage of every node worked. */
-function hasSuccessor(view: View): boolean {
-  const works = { state: 'works', seconds: 0, detail: '', limitSeconds: 0, primaryWalSeconds: 0 } as const;
-  return listSuccessors({ view, reports: Object.fromEntries(view.nodes.map(({ name }) => [name, works])) }).length > 0;
+  return isOverdue || listCurrentStandbys(view).length === 0 ? 'primary' : undefined;
 }
 
 function hasServingPrimary(view: View): boolean {
@@ -52,11 +45,6 @@ function hasServingPrimary(view: View): boolean {
   if (primary === undefined || !isPrimary(view, primary)) return false;
   const hasAddress = view.vip === undefined || findNode(view, view.vip.on ?? '') === primary;
   return hasAddress && primary.online && primary.pendingOperation === undefined;
-}
-
-function isManaged({ quorate, maintenance, meta }: View, { attributes }: NodeView): boolean {
-  const isInMaintenance = maintenance || isTrue(meta['maintenance']) || isTrue(attributes['maintenance']);
-  return quorate && !isInMaintenance && isTrue(meta['is-managed'], true);
 }
 
 function countFailure({ attributes, reason = 'no reason is recorded' }: NodeView, at: number): LastFailure {
@@ -76,7 +64,8 @@ export type ClearingStep = { readonly do: 'nothing' | 'wait' | 'back off' | 'cle
 export function findClearingStep({ view, node }: LocalView, nowMs: number): ClearingStep {
   if (isTurnedOff('clear_failure', view)) return { do: 'nothing' };
   const own = findNode(view, node);
-  if (own?.failedAt === undefined || !hasClearableFailure(view, own) || !isManaged(view, own)) return { do: 'nothing' };
+  if (own?.failedAt === undefined || !hasClearableFailure(view, own)) return { do: 'nothing' };
+  if (!view.quorate || isUnmanaged(view, own)) return { do: 'nothing' };
   return hasStopped(own) ? selectStep(view, own, { failure: countFailure(own, own.failedAt), nowMs }) : { do: 'wait' };
 }
 

@@ -13,14 +13,15 @@ export function createShutdownTask(): DeclaredActor {
   let answer: ShutdownAnswer | undefined;
   const act = async (context: MeasureContext): Promise<ShutdownAnswer | undefined> => {
     const { view, node, exec, signal } = context;
-    const id = getOwn(findNode(view, node)?.attributes, shutdownRequestAttribute.name);
-    if (id === undefined) return undefined;
-    if (answer?.id === id) return answer;
     const own = findNode(view, node);
-    if (own !== undefined && own !== findPrimaryNode(view))
-      return (answer = { id, ...(await prepareSlots(own, context)) });
-    const failure = await writeOwnCheckpoint(view, { exec, stopping: () => signal.aborted });
-    return (answer = { id, failure, blockers: await findShutdownBlockers(view, exec) });
+    const id = getOwn(own?.attributes, shutdownRequestAttribute.name);
+    if (own === undefined || id === undefined) return undefined;
+    if (answer?.id === id) return answer;
+    if (own === findPrimaryNode(view)) {
+      const failure = await writeOwnCheckpoint(view, { exec, stopping: () => signal.aborted });
+      answer = { id, failure, blockers: await findShutdownBlockers(view, exec) };
+    } else answer = { id, ...(await prepareSlots(own, context)) };
+    return answer;
   };
   return { topic: shutdownTopic, intervalMs: 0, limitMs: 86_400_000, act, actions: ['prepare_shutdown'] };
 }

@@ -44,7 +44,8 @@ function findOwnCopy(ip: string): { cidr: string; device: string } | undefined {
  * refuses for a moment.
  */
 function createAddressProbe(): (context: MeasureContext) => Promise<Reach['address']> {
-  let [hasAnswered, last] = [false, 'answers'];
+  let hasAnswered = false;
+  let last = 'answers';
   const probe = async (
     host: string,
     { pgport: port, master_ip: ofStandbys }: ParameterValues,

@@ -12,7 +12,8 @@ import { hasNewRequest, isSettled, longRestMs, type MeasureContext, type Measure
 const intervalMs = 20_000;
 
 export function createServerMeasurer(): Measurer<ServerFitness> {
-  let [readNeeds, request] = [createNeedsReader(), ''];
+  let readNeeds = createNeedsReader();
+  let request = '';
   const withTarget = keepLocalTarget();
   let last: { readonly value?: ServerFitness; readonly atMs: number } = { atMs: 0 };
   const measure = async (context: MeasureContext): Promise<ServerFitness | undefined> => {
@@ -20,8 +21,10 @@ export function createServerMeasurer(): Measurer<ServerFitness> {
     if (!isSettled(context)) return monotonicMs() - last.atMs < 2 * intervalMs ? last.value : undefined;
     // A planned change of the primary wants every database of its successor read again.
     const isStandby = findNode(context.view, context.node)?.role !== 'Promoted';
-    if (isStandby && hasNewRequest(context, request))
-      [readNeeds, request] = [createNeedsReader(), readRequest(context.view)];
+    if (isStandby && hasNewRequest(context, request)) {
+      readNeeds = createNeedsReader();
+      request = readRequest(context.view);
+    }
     last = {
       value: await withTarget(context, async (target) =>
         measureFitness({ ...context, hosts: await listNodeHosts() }, target, readNeeds),

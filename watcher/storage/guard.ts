@@ -174,7 +174,8 @@ const isSeen = (value: string, { seenReport }: Guard): boolean =>
 async function publishReport(guard: Guard): Promise<void> {
   const { sent } = guard;
   const report = buildOwnReport(guard);
-  const [value, ageMs] = [formatReport(report), monotonicMs() - sent.atMs];
+  const value = formatReport(report);
+  const ageMs = monotonicMs() - sent.atMs;
   const changePauseMs = report.seconds > guard.limitSeconds + 10 ? 5000 : 0;
   const repeatPauseMs = isSeen(value, guard) ? resendMs : refreshMs;
   if (ageMs < (value === sent.value ? repeatPauseMs : changePauseMs)) return;
@@ -187,13 +188,17 @@ async function publishReport(guard: Guard): Promise<void> {
 
 /** `memory` serves while no storage waits, and never justifies a fencing. */
 function createJudge(guard: Guard, memory: Pick<WatcherContext, 'exec' | 'readRegion'>): () => Promise<void> {
-  const [followReport, fence] = [createReportFollower(), createFencer(guard)];
+  const followReport = createReportFollower();
+  const fence = createFencer(guard);
   let dueMs = 0;
   return async () => {
     // The CIB comes first, so that the decision follows the reports at once.
     const isCibFresh = isAnyStorageWaiting(guard);
     const { exec, readRegion } = isCibFresh ? guard : memory;
-    if (isCibFresh || monotonicMs() >= dueMs) [guard.region, dueMs] = [await readRegion(), monotonicMs() + refreshMs];
+    if (isCibFresh || monotonicMs() >= dueMs) {
+      guard.region = await readRegion();
+      dueMs = monotonicMs() + refreshMs;
+    }
     const reports = await readStorageReports(exec, 2000);
     guard.seenReport = findValueForNode(reports, guard.region.node);
     if (Object.keys(reports).length === 0) return;
@@ -213,13 +218,15 @@ function createWalWatch(guard: Guard): () => Promise<void> {
   let pauseMs = testPauseMs;
   return async () => {
     if (findWatchedPrimary(guard.region) === undefined) return;
-    const upstream = findWatchedPrimary((guard.region = await guard.readRegion()));
+    guard.region = await guard.readRegion();
+    const upstream = findWatchedPrimary(guard.region);
     if (upstream === undefined) return;
     try {
       const target = await buildPrimaryTarget(readAgentParameters(guard.region.view), guard.user, readOwnFile);
       for await (const answer of followPrimaryWal(target, guard)) {
         if (findWatchedPrimary(guard.region) !== upstream) return;
-        [guard.primaryWal, pauseMs] = [{ ...answer, of: upstream, atMs: monotonicMs() }, testPauseMs];
+        guard.primaryWal = { ...answer, of: upstream, atMs: monotonicMs() };
+        pauseMs = testPauseMs;
       }
     } catch (error) {
       guard.signal.throwIfAborted();

@@ -43,13 +43,9 @@ export function findBanObjection(view: View, node: NodeView | undefined): Failov
       one.node !== undefined &&
       (findNode(view, one.node) === node) !== (one.sparesNode === true),
   );
-  return (
-    node &&
-    ban && {
-      says: `the constraint ${ban.id} forbids the promotion of ${node.name}`,
-      todo: `pcs constraint delete ${ban.id}`,
-    }
-  );
+  if (node === undefined || ban === undefined) return undefined;
+  const says = `the constraint ${ban.id} forbids the promotion of ${node.name}`;
+  return { says, todo: `pcs constraint delete ${ban.id}` };
 }
 
 /** The return of the node with the latest data loses nothing, so it comes first. */

@@ -88,10 +88,10 @@ export function findLeftConstraints(region: Region): readonly Problem[] {
  * pause ends.
  */
 export function findManualPromotion({ view, servers }: Region): readonly Problem[] {
-  const changes = view.pause && servers && predictReactionToResume(view, servers);
-  return changes !== undefined && 'refused' in changes
-    ? [{ code: 'PROMOTED_BY_HAND', answer: 'no', says: changes.refused, todo: act(changes.todo) }]
-    : [];
+  if (view.pause === undefined || servers === undefined) return [];
+  const reaction = predictReactionToResume(view, servers);
+  if (!('refused' in reaction)) return [];
+  return [{ code: 'PROMOTED_BY_HAND', answer: 'no', says: reaction.refused, todo: act(reaction.todo) }];
 }
 
 /**

@@ -34,14 +34,9 @@ function judgeReadersPlace(
 
 export function describeReaders(view: View, facts: Facts) {
   const vip = view.readersVip;
-  return (
-    vip && {
-      address: vip.address,
-      node: vip.on,
-      max_lag_seconds: vip.maxLagSeconds,
-      says: judgeReadersPlace(view, vip, facts).says,
-    }
-  );
+  if (vip === undefined) return undefined;
+  const { says } = judgeReadersPlace(view, vip, facts);
+  return { address: vip.address, node: vip.on, max_lag_seconds: vip.maxLagSeconds, says };
 }
 
 export function describePreference(view: View, facts: Facts) {

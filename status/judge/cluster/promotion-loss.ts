@@ -17,10 +17,8 @@ type PublishedLsn = { readonly position: bigint; readonly timeline: string | und
  * and when it is demoted.
  */
 export function readPublishedLsn(view: View, node: NodeView): PublishedLsn | undefined {
-  const [received, handedOver] = [
-    parsePublishedLsn(getAttribute(view, node, 'xlogLoc')),
-    parsePublishedLsn(getAttribute(view, node, 'handover')),
-  ];
+  const received = parsePublishedLsn(getAttribute(view, node, 'xlogLoc'));
+  const handedOver = parsePublishedLsn(getAttribute(view, node, 'handover'));
   const timelines = [
     parseTimeline(getAttribute(view, node, 'history')),
     handedOver === undefined ? undefined : parseTimeline(getAttribute(view, node, 'timeline')),

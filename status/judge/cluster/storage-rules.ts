@@ -101,6 +101,22 @@ export function listSuccessors({ view, reports }: StorageFacts): readonly NodeVi
   return canElect(view, able) ? able : [];
 }
 
+/** Returns the facts by which a primary is replaced for another cause than its storage. */
+export function assumeWorkingStorage(view: View, missingBytes: number | 'unknown' = 0): StorageFacts {
+  const report: StorageReport = {
+    state: 'works',
+    seconds: 0,
+    detail: '',
+    limitSeconds: 0,
+    primaryWalSeconds: 0,
+    missingBytes,
+  };
+  return { view, reports: Object.fromEntries(view.nodes.map(({ name }) => [name, report])) };
+}
+
+/** Returns the standbys that could take over, by the CIB alone. */
+export const listCurrentStandbys = (view: View): readonly NodeView[] => listSuccessors(assumeWorkingStorage(view));
+
 function canElect(view: View, standbys: readonly NodeView[]): boolean {
   const confirmations = Number(view.parameters['synchronous_standbys'] ?? 0);
   const voters = view.nodes.filter((node) => isSynchronous(view, node)).length;
@@ -191,7 +207,8 @@ export function findNodeToFence(evidence: Evidence): string | undefined {
  * can decide on its fencing.
  */
 export function shouldHoldMonitor({ view, reports }: StorageFacts, node: string): boolean {
-  const [primary, own] = [findPrimaryNode(view), findNode(view, node)];
+  const primary = findPrimaryNode(view);
+  const own = findNode(view, node);
   const report = findReport(reports, own);
   if (report?.state !== 'stalled' || report.seconds < holdSeconds || primary === undefined) return false;
   return own !== primary || !needsMonitorTimeout({ view, reports });

@@ -106,7 +106,8 @@ function findBlockedReplays(region: Region): readonly Problem[] {
   const { view } = region;
   if (!doCommitsWait(region)) return [];
   return listStandbyMembers(region).flatMap((member): Problem | [] => {
-    const [node, backlog] = [member.name, readValue(region, member, backlogTopic)];
+    const node = member.name;
+    const backlog = readValue(region, member, backlogTopic);
     const blocker = backlog && 'blocker' in backlog ? backlog.blocker : undefined;
     if (blocker === undefined || !isSynchronousStatus(getAttribute(view, findNode(view, node), 'dataStatus')))
       return [];

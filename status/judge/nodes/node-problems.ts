@@ -27,15 +27,10 @@ export function findNodeProblems(view: View, node: NodeView, facts: NodeFacts): 
 
 function diagnoseNode(view: View, node: NodeView, facts: NodeFacts): readonly Problem[] {
   const { name } = node;
-  if (!node.online)
-    return [
-      {
-        code: 'NODE_OFFLINE',
-        answer: 'no',
-        says: `${name} is not in the cluster`,
-        todo: adviseOnAbsentNode(view, name),
-      },
-    ];
+  if (!node.online) {
+    const todo = adviseOnAbsentNode(view, name);
+    return [{ code: 'NODE_OFFLINE', answer: 'no', says: `${name} is not in the cluster`, todo }];
+  }
   if (node.standby)
     return [
       {
@@ -109,7 +104,8 @@ function diagnoseStoppedServer(view: View, node: NodeView, facts: NodeFacts): Pr
  */
 function describeStartRefusal(view: View, node: NodeView, reason: ExitReason | undefined): string | undefined {
   const evidence = node.failures > 0 ? describeDivergence(view, node) : undefined;
-  return lockedStartCodes.includes(reason?.code) ? reason?.words : evidence && (reason?.words ?? evidence);
+  if (evidence === undefined && !lockedStartCodes.includes(reason?.code)) return undefined;
+  return reason?.words ?? evidence;
 }
 
 function describeDivergence(view: View, node: NodeView): string | undefined {
@@ -170,20 +166,12 @@ const refusedPromotionCodes: readonly (string | undefined)[] = [
 /** Codes of failures after which the agent rejoins the node automatically. */
 const automaticRejoinCodes: readonly (string | undefined)[] = ['PROMOTED_BY_HAND', 'COMPARE_FIRST'];
 
-function findRemedyByReasonCode(name: string, { code, words }: ExitReason): Remedy | undefined {
-  if (code === 'COPY_FAILS') return act(`repair the cause on the primary: ${words}; then cfha rejoin ${name} --clone`);
-  return automaticRejoinCodes.includes(code) ? act(`cfha cleanup ${name}: it then rejoins automatically`) : undefined;
-}
-
 function findFailureRemedy(view: View, { name }: NodeView, { reason, ...facts }: RecordedFailure): Remedy {
-  const known = reason === undefined ? undefined : findRemedyByReasonCode(name, reason);
-  if (known !== undefined) return known;
-  return refusedPromotionCodes.includes(reason?.code)
-    ? findRefusedPromotionRemedy(view, name, facts)
-    : act(`${describeRepair(name, reason)}; then cfha cleanup ${name}`);
-}
-
-function findRefusedPromotionRemedy(view: View, name: string, facts: StepFacts): Remedy {
+  if (reason?.code === 'COPY_FAILS')
+    return act(`repair the cause on the primary: ${reason.words}; then cfha rejoin ${name} --clone`);
+  if (automaticRejoinCodes.includes(reason?.code)) return act(`cfha cleanup ${name}: it then rejoins automatically`);
+  if (!refusedPromotionCodes.includes(reason?.code))
+    return act(`${describeRepair(name, reason)}; then cfha cleanup ${name}`);
   const primary = findPrimaryNode(view);
   if (primary !== undefined) return act(`cfha cleanup ${name}: it starts as a standby of ${primary.name}`);
   return findRemedyWithoutPrimary(view, facts) ?? act(`cfha cleanup ${name}: it starts as a standby`);
@@ -202,52 +190,25 @@ function describeRepair(name: string, reason: ExitReason | undefined): string {
  * constraint.
  */
 function diagnoseStopWithoutFailure(view: View, { name }: NodeView, facts: StepFacts): Problem {
-  const code = 'SERVER_STOPPED';
   const says = `PostgreSQL does not run on ${name}`;
-  const ban = view.bans.find(({ node, bans }) => bans && isSameNode(node ?? '', name));
-  if (isStoppedByCommand(view))
-    return { code, answer: 'no', says: `${says}: ${stoppedRegion.says}`, todo: act(stoppedRegion.todo) };
-  if (isDisabled(view))
-    return {
-      code,
-      answer: 'no',
-      says: `${says}: the resource is disabled`,
-      todo: act(`pcs resource enable ${view.clone}`),
-    };
+  const problem = { code: 'SERVER_STOPPED', answer: 'no', says } as const;
+  const explain = (cause: string, todo: Remedy): Problem => ({ ...problem, says: `${says}: ${cause}`, todo });
+  if (isStoppedByCommand(view)) return explain(stoppedRegion.says, act(stoppedRegion.todo));
+  if (isDisabled(view)) return explain('the resource is disabled', act(`pcs resource enable ${view.clone}`));
   if (!isTrue(view.meta['is-managed'], true))
-    return {
-      code,
-      answer: 'no',
-      says: `${says}: Pacemaker does not manage the resource`,
-      todo: act(`pcs resource manage ${view.clone}`),
-    };
-  return ban === undefined
-    ? {
-        code,
-        answer: 'no',
-        says,
-        todo: adviseOnStep(
-          facts,
-          { key: `stopped ${name}`, step: `the decision to start ${name}`, limitSeconds: 30 },
-          `cfha explain --on ${name} shows what would happen at a start`,
-        ),
-      }
-    : {
-        code,
-        answer: 'no',
-        says: `${says}: the constraint ${ban.id} bans it`,
-        todo: findBanRemedy(view, { id: ban.id, node: name }, facts),
-      };
+    return explain('Pacemaker does not manage the resource', act(`pcs resource manage ${view.clone}`));
+  const ban = view.bans.find(({ node, bans }) => bans && isSameNode(node ?? '', name));
+  if (ban !== undefined) return explain(`the constraint ${ban.id} bans it`, findBanRemedy(view, ban.id, name, facts));
+  const step = { key: `stopped ${name}`, step: `the decision to start ${name}`, limitSeconds: 30 };
+  return {
+    ...problem,
+    todo: adviseOnStep(facts, step, `cfha explain --on ${name} shows what would happen at a start`),
+  };
 }
 
 /** Returns how to remove a constraint that bans a node. A constraint that `cfha` has created expires by itself. */
-function findBanRemedy(
-  view: View,
-  { id, node }: { readonly id: string; readonly node: string },
-  facts: StepFacts,
-): Remedy {
+function findBanRemedy(view: View, id: string, node: string, facts: StepFacts): Remedy {
   if (id.startsWith('cfha-')) return adviseOnOwnConstraint(id, facts);
-  return id.startsWith('cli-')
-    ? act(`pcs resource clear ${view.clone} ${node}`)
-    : act(`pcs constraint delete ${id}, if it is not needed`);
+  if (id.startsWith('cli-')) return act(`pcs resource clear ${view.clone} ${node}`);
+  return act(`pcs constraint delete ${id}, if it is not needed`);
 }

@@ -67,14 +67,11 @@ function judgeWait({ seconds, event }: Extract<CommitResult, { outcome: 'waits' 
 
 /** `databases`: empty if the setting is the server's. */
 export function describeReadOnly([database]: readonly string[], primary: string): Problem {
-  const [code, answer, says] = ['PRIMARY_READ_ONLY', 'reads only', 'default_transaction_read_only is on'] as const;
+  const problem = { code: 'PRIMARY_READ_ONLY', answer: 'reads only' } as const;
+  const says = 'default_transaction_read_only is on';
   const setting = 'set default_transaction_read_only = off';
-  return database === undefined
-    ? { code, answer, says, todo: act(`alter system ${setting}; select pg_reload_conf()`, primary) }
-    : {
-        code,
-        answer,
-        says: `${says} in every database of ${primary}`,
-        todo: act(`alter database ${quoteIdentifier(database)} ${setting}`, primary),
-      };
+  if (database === undefined)
+    return { ...problem, says, todo: act(`alter system ${setting}; select pg_reload_conf()`, primary) };
+  const todo = act(`alter database ${quoteIdentifier(database)} ${setting}`, primary);
+  return { ...problem, says: `${says} in every database of ${primary}`, todo };
 }

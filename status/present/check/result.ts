@@ -19,14 +19,9 @@ export type CheckResult = {
  */
 export function judgeMeasurement(name: string, { state, says, figures }: Measurement, limits: Limits): CheckResult {
   const [first] = figures;
-  const exceeded =
-    first === undefined
-      ? 'ok'
-      : isExceeded(limits.critical, first.value)
-        ? 'critical'
-        : isExceeded(limits.warning, first.value)
-          ? 'warning'
-          : 'ok';
+  let exceeded: CheckState = 'ok';
+  if (first !== undefined && isExceeded(limits.warning, first.value)) exceeded = 'warning';
+  if (first !== undefined && isExceeded(limits.critical, first.value)) exceeded = 'critical';
   const none = { warning: undefined, critical: undefined };
   return {
     name,

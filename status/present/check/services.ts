@@ -271,7 +271,8 @@ function measureArchive({ own: { server } }: CheckedState): Measurement {
 }
 
 function measureDisks({ status }: CheckedState): Measurement {
-  const [problems, warnings] = [listFindings(status, 'disks_usable'), listFindings(status, 'disks_have_room')];
+  const problems = listFindings(status, 'disks_usable');
+  const warnings = listFindings(status, 'disks_have_room');
   const found = { critical: problems.filter((one) => !isUnknown(one)), warning: warnings, unknown: problems };
   const state = (['critical', 'warning', 'unknown'] as const).find((one) => found[one].length > 0);
   const count = createFigure('disks', found.critical.length + found.warning.length);

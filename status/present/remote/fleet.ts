@@ -75,7 +75,8 @@ export function createEndpointRegion(
     name,
     query: async (json) => {
       const all = await Promise.all(urls.map((url) => queryEndpoint(url, question)));
-      const [answers, silent] = [all.filter((one) => 'node' in one), all.filter((one) => 'problem' in one)];
+      const answers = all.filter((one) => 'node' in one);
+      const silent = all.filter((one) => 'problem' in one);
       if (answers.length === 0)
         return {
           code: 1,

@@ -95,7 +95,8 @@ function createAnnouncer(readRegion: ReadRegion): Step {
 
 /** `readRegion` must refuse a region whose agent is not cfpgsql. */
 export function createCopyTask(readRegion: ReadRegion): Actor {
-  const [remove, announce] = [createRemover(readRegion), createAnnouncer(readRegion)];
+  const remove = createRemover(readRegion);
+  const announce = createAnnouncer(readRegion);
   const act: Step = async (context) => {
     await remove(context);
     await announce(context);

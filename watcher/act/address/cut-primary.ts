@@ -6,10 +6,11 @@ import type { WatcherContext } from '../../region.ts';
 import { createFencer } from '../../storage/fencing.ts';
 import { isAddressManaged, isAddressRunning, listRegionAddresses } from './addresses.ts';
 import { createAnswerFollower, writeQuestion } from './cut-inquiry.ts';
-import { findCutStep, listCurrentStandbys, type CutFacts, type CutStep } from './cut-rules.ts';
+import { findCutStep, type CutFacts, type CutStep } from './cut-rules.ts';
 import { killServer, noSample, sampleServer, type ServerSample } from './cut-server.ts';
 import { countReceivedPackets, findDevice, type Device } from './devices.ts';
 import { askNeighbours, maxNeighbours } from './neighbours.ts';
+import { listCurrentStandbys } from '../../../status/judge/cluster/storage-rules.ts';
 
 type Context = MeasureContext & WatcherContext;
 
@@ -55,7 +56,11 @@ export function listen(watch: NetworkWatch): void {
   const device = findDevice(watch.address);
   const packets = device && countReceivedPackets(device);
   if (device !== undefined) watch.device = device;
-  if (packets !== watch.packets) [watch.packets, watch.sinceMs, watch.cut] = [packets, monotonicMs(), undefined];
+  if (packets !== watch.packets) {
+    watch.packets = packets;
+    watch.sinceMs = monotonicMs();
+    watch.cut = undefined;
+  }
 }
 
 function isSuspect({ packets, sinceMs, cutsMs }: NetworkWatch): boolean {
@@ -104,7 +109,8 @@ async function followCut(watch: NetworkWatch, cut: Cut, earlier: Context): Promi
   const facts = { ...gatherFacts(watch, context), testimonies, replication: cut.sample };
   const step = findCutStep(facts);
   const line = `the network of ${watch.address} is ${facts.cut} on this node; ${describeStep(step)}`;
-  if (line !== cut.logged) context.log((cut.logged = line));
+  if (line !== cut.logged) context.log(line);
+  cut.logged = line;
   if (step.do === 'wait') return;
   watch.resignedMs = monotonicMs();
   // The fencer's own line would blame the storage.

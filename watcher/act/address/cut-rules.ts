@@ -1,9 +1,9 @@
 // Decides whether a primary that is cut off from its clients gives up its role. docs/concepts/virtual-ip.md. Pure.
-import { findNode, type NodeView, type View } from '../../../lib/pacemaker/cib/region-view.ts';
+import { findNode, type NodeView } from '../../../lib/pacemaker/cib/region-view.ts';
 import {
+  assumeWorkingStorage,
   findReasonNotToReplace,
   listSuccessors,
-  type StorageFacts,
 } from '../../../status/judge/cluster/storage-rules.ts';
 import { findReasonNotToAct, type LocalView } from '../rules.ts';
 
@@ -56,21 +56,6 @@ const maxTestimonyAgeMs = 3000;
 const maxLonelyWrites = 2;
 const resignationPauseMs = 120_000;
 
-/** The same standbys can succeed a primary as after a hang of its storage. */
-function assumeWorkingStorage(view: View, missingBytes: Replication['missingBytes']): StorageFacts {
-  const report = {
-    state: 'works',
-    seconds: 0,
-    detail: '',
-    limitSeconds: 0,
-    primaryWalSeconds: 0,
-    missingBytes,
-  } as const;
-  return { view, reports: Object.fromEntries(view.nodes.map(({ name }) => [name, report])) };
-}
-
-export const listCurrentStandbys = (view: View): readonly NodeView[] => listSuccessors(assumeWorkingStorage(view, 0));
-
 /** After a common outage the primary gets the whole limit to return too. */
 function isBetterConnected({ cut, testimonies }: CutFacts, { name }: NodeView): boolean {
   const told = testimonies.get(name);
@@ -114,7 +99,7 @@ function findObjection(facts: CutFacts): string | undefined {
 export function findCutStep(facts: CutFacts): CutStep {
   const own = findNode(facts.view, facts.node);
   if (own?.role !== 'Promoted') return { do: 'wait', because: 'this node is not the primary' };
-  const objection = findObjection(facts) ?? findReasonNotToReplace(assumeWorkingStorage(facts.view, 0), own);
+  const objection = findObjection(facts) ?? findReasonNotToReplace(assumeWorkingStorage(facts.view), own);
   if (objection !== undefined) return { do: 'wait', because: objection };
   if (isHandoverStuck(facts, own)) return { do: 'fence' };
   const because = findReasonNotToAct(facts);

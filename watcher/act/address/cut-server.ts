@@ -15,8 +15,9 @@ import { readAgentParameters } from '../../../status/facts/agent-parameters.ts';
 import type { MeasureContext } from '../../measurer.ts';
 import { writeAttribute } from '../../../roles/change/programs.ts';
 import type { Row } from '../../../lib/postgres/client/session.ts';
-import { listCurrentStandbys, type Replication } from './cut-rules.ts';
+import { type Replication } from './cut-rules.ts';
 import { measureSilenceMs } from './silence.ts';
+import { listCurrentStandbys } from '../../../status/judge/cluster/storage-rules.ts';
 
 /** `ended` changes when a transaction that has written ends, and `confirmed` when a successor flushes WAL. */
 export type ServerSample = Replication & {
@@ -60,7 +61,8 @@ export async function sampleServer(before: ServerSample, context: MeasureContext
 
 /** A silence that cannot be measured may be nearly over. */
 async function measureTimeUntilDrop(sender: Row, exec: Exec): Promise<number> {
-  const [address, timeoutMs] = [readText(sender, 'address'), readCount(sender, 'timeoutMs')];
+  const address = readText(sender, 'address');
+  const timeoutMs = readCount(sender, 'timeoutMs');
   if (timeoutMs === 0 || !isAddress(address)) return Infinity;
   return timeoutMs - ((await measureSilenceMs({ address, port: readCount(sender, 'port') }, exec)) ?? timeoutMs);
 }

@@ -62,7 +62,8 @@ function createHealer(): (watch: NetworkWatch, context: Context) => Promise<void
 
 /** Runs at each tick of the watcher. `resigns`: false for --report-only. */
 export function createCutTask(readRegion: WatcherContext['readRegion'], resigns: boolean): Actor {
-  const [answer, heal] = [createAnswerer(readRegion), createHealer()];
+  const answer = createAnswerer(readRegion);
+  const heal = createHealer();
   let watch: NetworkWatch | undefined;
   let setupMs = -Infinity;
   const followSetup = (context: MeasureContext): void => {

@@ -61,7 +61,8 @@ export function createChannel(
   };
   const listen = async (host: string, network: number): Promise<void> => {
     if (sockets.has(network)) return;
-    const [socket, unpack] = [await bindSocket(host, port), createUnpacker(key)];
+    const socket = await bindSocket(host, port);
+    const unpack = createUnpacker(key);
     const receive = (datagram: Buffer): void => {
       const message = unpack(datagram);
       if (message !== undefined) exchange.receive(messageSchema.parse(message));

@@ -83,7 +83,8 @@ export function createHolder(ledger: Ledger, context: HolderContext): Holder {
   let timer: NodeJS.Timeout | undefined;
   let restsUntilMs = 0;
   const recordAll = (some: Iterable<Stay>): void => {
-    const [beganMs, { readClients, countSockets }] = [monotonicMs(), openTcpTable()];
+    const beganMs = monotonicMs();
+    const { readClients, countSockets } = openTcpTable();
     for (const stay of some) record(stay, readClients(stay.endpoint), ledger);
     restsUntilMs = beganMs + restMsPerSocket * countSockets();
   };

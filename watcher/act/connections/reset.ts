@@ -47,7 +47,8 @@ export async function resetConnections(
   // After a clean stop the lists are empty, and no program competes with the switchover.
   const mayAct = (): Promise<boolean> => (grant ??= waitForGrant(context));
   for (const pauseMs of pausesMs) {
-    const [orphans, isFirst] = [listOrphans(lists, context), grant === undefined];
+    const orphans = listOrphans(lists, context);
+    const isFirst = grant === undefined;
     if (orphans.length > 0 && (await mayAct())) {
       if (isFirst) context.log(`resetting former connections to ${formatEndpoint(endpoint)}: ${orphans.length}`);
       await context.tickle(orphans);

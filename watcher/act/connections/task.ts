@@ -33,7 +33,8 @@ async function selectListening(names: readonly string[], { view, exec }: Measure
 function start({ log, signal, node, view: { resource } }: MeasureContext): Actor<ConnectionReset>['act'] {
   // The context's Exec may answer from memory.
   const exec = createSpawnExec();
-  const [failures, readSettings] = [createFailures(log), createSettingsReader(node)];
+  const failures = createFailures(log);
+  const readSettings = createSettingsReader(node);
   const service = startConnectionService({
     log,
     signal,
@@ -61,12 +62,10 @@ function start({ log, signal, node, view: { resource } }: MeasureContext): Actor
 
 /** The task moves nothing, so it also serves a region with the pgsql agent. */
 export function createConnectionTask(): Actor<ConnectionReset> {
-  let act: Actor<ConnectionReset>['act'] | undefined;
-  return {
-    topic: connectionResetTopic,
-    intervalMs,
-    limitMs: 60_000,
-    act: (context) => (act ??= start(context))(context),
-    withdraw: (context) => act?.(context),
+  let started: Actor<ConnectionReset>['act'] | undefined;
+  const act: Actor<ConnectionReset>['act'] = (context) => {
+    started ??= start(context);
+    return started(context);
   };
+  return { topic: connectionResetTopic, intervalMs, limitMs: 60_000, act, withdraw: (context) => started?.(context) };
 }

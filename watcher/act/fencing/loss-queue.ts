@@ -23,7 +23,8 @@ type Examiner = {
 /** Returns a function that takes the id of a lost node. A loss during a query or a pause is examined afterwards. */
 export function createLossQueue({ examine, pause, report }: Examiner): (id: string) => Promise<void> {
   const waiting = new Set<string>();
-  let [last, failures] = [Promise.resolve(), 0];
+  let last = Promise.resolve();
+  let failures = 0;
   const spareAccount = async (answers: readonly PowerAnswer[]): Promise<void> => {
     if (answers.length === 0) return;
     const problems = answers.flatMap(({ problem }) =>

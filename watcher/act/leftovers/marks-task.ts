@@ -33,8 +33,11 @@ export function createMarksTask(readRegion: WatcherContext['readRegion']): Actor
   const resumePoolers = async (log: MeasureContext['log']): Promise<void> => {
     const poolers = readPoolers();
     const problems = poolers === undefined ? [] : await callEachPoolerDatabase(poolers, resumeDatabase);
-    if (problems.length > 0 && (attempts += 1) < maxResumeAttempts) throw new OperationalError(problems.join('; '));
-    if (problems.length > 0) log(`a pooler may stay paused: ${problems.join('; ')}`);
+    if (problems.length > 0) {
+      attempts += 1;
+      if (attempts < maxResumeAttempts) throw new OperationalError(problems.join('; '));
+      log(`a pooler may stay paused: ${problems.join('; ')}`);
+    }
     attempts = 0;
   };
   const act = async ({ exec, log, ...known }: MeasureContext): Promise<undefined> => {

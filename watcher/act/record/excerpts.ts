@@ -15,7 +15,8 @@ import type { MeasureContext } from '../../measurer.ts';
 /** The time for the last log lines of an event. */
 const settleMs = 15_000;
 /** A reading begins before the end of the last excerpt, because the recorder adds the time of the last write later. */
-const [overlapMs, longestMs] = [900_000, 7 * unitMs.days];
+const overlapMs = 900_000;
+const longestMs = 7 * unitMs.days;
 
 const describeState = (view: View): string =>
   view.nodes.map((node) => [node.online, node.role, node.failedAt, getAttribute(view, node, 'status')]).join();
@@ -40,8 +41,10 @@ export function createExcerptTask(copy: OwnCopy, read = readOwnExcerpt, readCloc
   const act: Actor['act'] = async (context) => {
     const { view, node, exec } = context;
     const nowMs = readClockMs();
-    if (state !== describeState(view))
-      [state, dueTimes] = [describeState(view), [...dueTimes.slice(0, 1), nowMs + settleMs]];
+    if (state !== describeState(view)) {
+      state = describeState(view);
+      dueTimes = [...dueTimes.slice(0, 1), nowMs + settleMs];
+    }
     if (nowMs < (dueTimes[0] ?? Infinity)) return;
     dueTimes = dueTimes.filter((dueMs) => dueMs > nowMs);
     const lines = await readNewLines(copy, context, read);

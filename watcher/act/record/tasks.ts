@@ -23,10 +23,13 @@ function createReport(copy: OwnCopy): Actor<NodeChanges> {
 }
 
 /** The copies are compared for this time after any news, and otherwise once in `idleMs`. */
-const [alertMs, idleMs] = [30_000, 600_000];
+const alertMs = 30_000;
+const idleMs = 600_000;
 
 function createExchange(copy: OwnCopy): Actor {
-  let [news, newsMs, isOffering] = ['', 0, false];
+  let news = '';
+  let newsMs = 0;
+  let isOffering = false;
   const act: Actor['act'] = async (context) => {
     const { cib, node, exec } = context;
     const { digest } = copy.summarize();
@@ -35,7 +38,10 @@ function createExchange(copy: OwnCopy): Actor {
     // All nodes look in the same period of the day, because an exchange needs both sides.
     const period = Math.floor(timeOfDayMs() / idleMs);
     const present = [digest, digests, period, cib.attributes['epoch'], describeRoles(context)].join();
-    if (present !== news) [news, newsMs] = [present, monotonicMs()];
+    if (present !== news) {
+      news = present;
+      newsMs = monotonicMs();
+    }
     if (monotonicMs() - newsMs > alertMs) return;
     const holders = nodes.filter(({ running }) => running.length > 0).length;
     if (holders > 0) newsMs = monotonicMs();

@@ -12,15 +12,18 @@ import type { Actor } from '../../actor.ts';
 import { isSettled, type MeasureContext } from '../../measurer.ts';
 
 const intervalMs = 300_000;
-const [firstRetryMs, maxRetryMs] = [60_000, 3_600_000];
+const firstRetryMs = 60_000;
+const maxRetryMs = 3_600_000;
 
 export function createWarmingTask(): Actor {
-  let [dueMs, retryMs] = [0, firstRetryMs];
+  let dueMs = 0;
+  let retryMs = firstRetryMs;
   let hasLogged = false;
   const act = async (context: MeasureContext): Promise<undefined> => {
     if (monotonicMs() < dueMs || !takesPart(context)) return;
     // The pauses after failures grow, because the server logs each one, and a statement may still wait for its disk.
-    [dueMs, retryMs] = [monotonicMs() + retryMs, Math.min(2 * retryMs, maxRetryMs)];
+    dueMs = monotonicMs() + retryMs;
+    retryMs = Math.min(2 * retryMs, maxRetryMs);
     const bytes = await renewCache(context);
     retryMs = firstRetryMs;
     if (bytes === undefined) return;

@@ -56,11 +56,12 @@ export function createUnsentWalTask(): Actor<WalSources> {
     limitMs: 60_000,
     isUrgent: () => failures.size > 0,
     act: async (context) => {
-      const members = (readMembers ??= createMembersReader(context.node))();
+      readMembers ??= createMembersReader(context.node);
+      const members = readMembers();
       const owner = await offer.renew(members, context);
       const answers = await greetPeers(members, context);
       const judged = judgeSources({ sources: readSources(context), failures }, answers, monotonicMs());
-      ({ failures } = judged);
+      failures = judged.failures;
       const own = members.own.name.toLowerCase();
       await publishSources([...new Set([own, ...judged.sources])].toSorted(), context);
       removeStageOlderThan(timeOfDayMs() - stagedWalMs, owner);
