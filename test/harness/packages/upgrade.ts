@@ -3,7 +3,6 @@
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { releaseSubject } from '../../../packaging/repository.ts';
 import { offered } from '../region/kinds/bare-servers.ts';
 import { untilPrimary } from '../region/kinds/jobs.ts';
 import { dropNewLines } from '../region/region-file.ts';
@@ -11,6 +10,7 @@ import { begin, expectBootstrap, withRegionFile, type Stage } from '../region/st
 import { shell } from '../region/words.ts';
 import { whileUndisturbed, whileWriting } from '../region/writing.ts';
 import { expect } from '../waiting.ts';
+import { findRelease } from './earlier-build.ts';
 import { installPackage, type PackageTool } from './package-tool.ts';
 import { cloneRepository, makePackages, type Packages } from './packages.ts';
 import { root } from '../checkout.ts';
@@ -19,20 +19,12 @@ type Release = Readonly<{ packages: Packages; cfha: string }>;
 
 let earlierRelease: Release | undefined;
 
-/**
- * Returns a checkout of a release, which exists until this process ends. By default it is the last release whose
- * version is not that of the present commit.
- */
+/** Returns a checkout of the release that `findRelease` finds, which exists until this process ends. */
 export function checkOutRelease(version = ''): string {
   const checkout = mkdtempSync(join(root, 'dist/.earlier-'));
   process.on('exit', () => rmSync(checkout, { recursive: true }));
   cloneRepository(checkout);
-  const git = (...args: string[]) => execFileSync('git', ['-C', checkout, ...args], { encoding: 'utf8' }).trim();
-  const present = git('log', '-1', '--format=%s');
-  const releases = git('log', `--grep=^${releaseSubject} ${version}`, '--format=%H %s').split('\n');
-  const [commit = ''] = releases.find((line) => !line.endsWith(` ${present}`))?.split(' ') ?? [];
-  expect(commit !== '', 'the history has no earlier release; in a shallow clone, run git fetch --unshallow');
-  git('checkout', '--quiet', commit);
+  execFileSync('git', ['-C', checkout, 'checkout', '--quiet', findRelease(version)]);
   return checkout;
 }
 
@@ -99,7 +91,8 @@ export async function replaceWhileWriting(stage: Stage, packages: Packages, tool
     await installPresent(first);
     await expectUpgrade(stage, 0);
     for (const node of stage.nodes) await expectCurrentService(stage, node, 'cfha-watcher');
-    await expectBootstrap(stage, 0, '--check');
+    const drift = await expectBootstrap(stage, 3, '--check');
+    expect(!drift.includes('nodes/executable'), 'a node still has the earlier executable');
   });
   await whileUndisturbed(stage, 'downgrade', async () => {
     for (const node of [second, first]) await installEarlier(node);

@@ -38,7 +38,8 @@ async function describeRegion(stage: Stage): Promise<string> {
 async function upgrade(stage: Stage): Promise<Stage> {
   const before = await describeRegion(stage);
   await expectExit(stage, 0, 'upgrade-cfha', '--yes');
-  await expectExit(stage, 0, 'bootstrap', '--check');
+  await expectExit(stage, 3, 'bootstrap', '--check');
+  assert.equal(await describeRegion(stage), before);
   const keys = listPrintedKeys(await expectExit(stage, 2, 'apply', '--restart', '--yes'));
   assert.partialDeepStrictEqual(keys, {
     'postgres.replication.mode': 'async',
@@ -48,6 +49,7 @@ async function upgrade(stage: Stage): Promise<Stage> {
   });
   const kept = withKeys(stage, keys);
   await expectExit(kept, 0, 'apply', '--yes');
+  await expectExit(kept, 0, 'bootstrap', '--check');
   assert.equal(await describeRegion(kept), before);
   const readStatus = () => stage.on('admin', [stage.cfha, 'status', kept.region.path]);
   const { stdout } = await untilFits('the region is healthy', readStatus, ({ code }) => code === 0);

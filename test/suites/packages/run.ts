@@ -14,8 +14,7 @@ import { onTestbed } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { expect } from '../../harness/waiting.ts';
 import { expectAgentNames, runUnderAlias } from './alias.ts';
-import { storedReleases } from '../../harness/packages/stored.ts';
-import { upgradeFromCommit } from './defaults.ts';
+import { refuseOlderRelease, upgradeFromLastRelease } from './floor.ts';
 import { rollWhileWriting } from './rolling.ts';
 import { root } from '../../harness/checkout.ts';
 
@@ -59,10 +58,11 @@ const cases: readonly Case[] = [
     `.${tool.kind}: a region of the last release is upgraded and downgraded node by node, and loses no row`,
     (stage, made) => replaceWhileWriting(stage, made, tool),
   ]),
-  ...storedReleases.map((commit): Case => [
-    `a region of ${commit} passes the static checks after cfha upgrade-cfha alone`,
-    (stage) => upgradeFromCommit(stage, commit),
-  ]),
+  [
+    'floor: the units of the last release restart with the new package, and its region loses no row',
+    upgradeFromLastRelease,
+  ],
+  ['floor: commands and the package refuse a region of 1.2.0, and change nothing', refuseOlderRelease],
   ['cfha upgrade-cfha rolls the nodes, stops at a failure, and refuses an unsafe downgrade', rollWhileWriting],
   ['a region with the alias ocf:cfha:pgsql is a region for every command', runUnderAlias],
   [
@@ -120,7 +120,7 @@ const cases: readonly Case[] = [
 await runSuite({
   cases: cases.map(([name, play]) => ({
     name,
-    level: name.startsWith('.deb:') ? ('release' as const) : ('full' as const),
+    level: /^(\.deb|floor):/.test(name) ? ('release' as const) : ('full' as const),
     play,
   })),
   play: (chosen, options) => {

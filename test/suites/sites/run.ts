@@ -1,7 +1,7 @@
 // The pair of sites on a testbed. Test names begin with walk, compare, cases, faults, safeguards, serving, archive,
 // verify, migration, large (5 GB), anywhere, upgrade, bootstrap or region. The compare tests run the reference's rules
 // and ours side by side. Only compare, migration and upgrade run on a hand-made pair.
-import { buildEarlierReleaseOnce } from '../../harness/packages/upgrade.ts';
+import { buildRelease } from '../../harness/packages/earlier-build.ts';
 import { built, layOut, nodeCount, pairOn, setUp, untilStandby, type Pair } from '../../harness/sites/pair.ts';
 import { isOutOfTime, playHere, playIn, say } from '../../harness/suite/case.ts';
 import { casesOf } from '../../harness/suite/chain.ts';
@@ -163,7 +163,7 @@ await runSuite<SiteEntry>({
         play: playTests,
       }),
       await playOnPair(chosen.filter(isUpgrade), options, {
-        make: (testbed) => makePairByHand(testbed, { executable: buildEarlierReleaseOnce().cfha }),
+        make: (testbed) => makePairByHand(testbed, { executable: buildRelease() }),
         play: playTests,
       }),
       await playOnPair(onBuiltPair, options, { make: buildPair, play: playTests }),

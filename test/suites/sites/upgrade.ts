@@ -1,5 +1,6 @@
 // A pair of the previous release gets this version host by host, as docs/operate/upgrade.md describes it, while a
 // client writes.
+import { listFormerCalls, restartUnits } from '../../harness/packages/units.ts';
 import { built, placeExecutable, sites, untilServing, witnesses, type Pair } from '../../harness/sites/pair.ts';
 import { failBack, stopServer, untilProtected } from '../../harness/sites/tell.ts';
 import { expect } from '../../harness/waiting.ts';
@@ -12,10 +13,14 @@ async function untilHealthy(pair: Pair): Promise<void> {
 async function upgradeHost(pair: Pair, node: string): Promise<void> {
   const isSite = sites.some((site) => site === node);
   const before = await pair.sh(node, 'cfha --version');
+  const shell = (script: string) => pair.sh(node, script);
   placeExecutable(pair, node, built);
+  pair.say(`   ${node}: restarted ${(await restartUnits(shell)).join(', ')}`);
+  await untilHealthy(pair);
   await pair.sh(node, isSite ? 'cfha sites install; cfha serve --install --allow 10.0.0.0/8' : 'cfha sites install');
   pair.say(`   ${node}: from ${before.trim()} to ${(await pair.sh(node, 'cfha --version')).trim()}`);
   await untilHealthy(pair);
+  expect((await listFormerCalls(shell)) === '', `${node}: a unit has a name of the last release`);
   await pair.sh(node, `! ls -l /proc/[0-9]*/exe 2>/dev/null | grep '/usr/sbin/cfha (deleted)'`);
 }
 

@@ -84,7 +84,7 @@ async function upgradeAndEncrypt(testbed: Testbed): Promise<void> {
   const before = await readConfig();
   await underOneSession(pair, async () => {
     await expectCall(pair, 'upgrade-cfha sites.yaml --yes');
-    await expectCall(pair, 'sites bootstrap sites.yaml --check');
+    await expectCall(pair, 'sites bootstrap sites.yaml --check', { code: 3, says: 'postgres/settings' });
     const keys = listPrintedKeys(await expectCall(pair, 'apply sites.yaml --yes', { code: 2 }));
     assert.deepEqual(keys, { 'failover.automatic': true, tls: 'none' });
     assert.equal(await readConfig(), before);

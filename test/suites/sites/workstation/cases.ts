@@ -1,18 +1,25 @@
 // The commands that take the sites file on the administrator's host.
 import { join } from 'node:path';
 import { pauseFile } from '../../../../sites/paths.ts';
-import { built, gtm, sites, statusOf, untilServing, untilStandby, type Pair } from '../../../harness/sites/pair.ts';
-import { stopServer } from '../../../harness/sites/tell.ts';
+import {
+  built,
+  gtm,
+  placeExecutable,
+  sites,
+  statusOf,
+  untilServing,
+  untilStandby,
+  type Pair,
+} from '../../../harness/sites/pair.ts';
+import { stopServer, untilProtected } from '../../../harness/sites/tell.ts';
 import type { Case } from '../../../harness/suite/case.ts';
 import { addressOf } from '../../../harness/testbed/layout.ts';
 import type { Testbed } from '../../../harness/testbed/testbed.ts';
 import { expect, staysWhile, waitUntil } from '../../../harness/waiting.ts';
 import { ask, bootBareHosts, expectCall, expectRun, underOneSession, writeSitesFile } from '../bootstrap/stage.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { buildCommit } from '../../../harness/packages/earlier-build.ts';
-
-/** The last commit before a pair could be upgraded by one command. */
-const earlierCommit = '21f862e3';
+import { buildRelease } from '../../../harness/packages/earlier-build.ts';
+import { expectUnits, listFormerCalls, restartUnits } from '../../../harness/packages/units.ts';
 
 const keys = {
   witnesses: { secret: { file: 'witness.secret' }, hosts: [addressOf(gtm)] },
@@ -33,22 +40,48 @@ async function expectWatchedStatus(pair: Pair): Promise<void> {
   expect(stdout.includes('db2'), `the screen lacks the standby: ${stdout}`);
 }
 
+/** With these keys, a site has every unit that calls cfha. */
+const jobKeys = {
+  archive: { write: '/srv/wal-archive' },
+  backup: {},
+  maintenance: {},
+  scan: {},
+  monitoring: { allow: 'clients' },
+};
+const siteUnits = ['global-gate', 'global-keeper', 'global-watch', 'global-prune', 'maintenance', 'backup', 'serve'];
+
+/** A package replaces only the executable. The first site keeps the last release, so the two call each other. */
+async function upgradePackageOfSecondSite(pair: Pair): Promise<void> {
+  for (const node of ['db2', gtm]) {
+    placeExecutable(pair, node, built);
+    const units = await restartUnits((script) => pair.sh(node, script));
+    pair.say(`${node}: restarted ${units.join(', ')}`);
+    expectUnits(units, node === gtm ? ['global-keeper'] : siteUnits);
+    for (const site of sites) await untilProtected(pair, site);
+  }
+}
+
 async function upgradeAndTakeOver(testbed: Testbed): Promise<void> {
-  const cfha = buildCommit(earlierCommit);
+  const cfha = buildRelease();
   const pair = await bootBareHosts(testbed);
-  writeSitesFile(pair, keys);
+  const earlier = { ...keys, ...jobKeys, tls: undefined };
+  writeSitesFile(pair, earlier);
   await expectCall(pair, 'sites bootstrap sites.yaml', { cfha });
-  await pair.sh('db2', 'cfha serve --install');
-  await expectCall(pair, 'pause sites.yaml --for 1h --why test --yes', { code: 2, says: 'is outdated' });
-  writeSitesFile(pair, { ...keys, failover: { ...keys.failover, rejoin: true } });
-  await underOneSession(pair, () => expectCall(pair, 'upgrade-cfha sites.yaml', { says: 'run cfha sites bootstrap' }));
+  await underOneSession(pair, async () => {
+    await upgradePackageOfSecondSite(pair);
+    writeSitesFile(pair, { ...earlier, failover: { ...keys.failover, rejoin: true } });
+    await expectCall(pair, 'upgrade-cfha sites.yaml', { says: 'run cfha apply' });
+  });
   for (const node of testbed.nodes())
     await pair.sh(
       node,
       `! { ls -l /proc/[0-9]*/exe; cat /etc/cfha/global.yaml; } 2>/dev/null | grep -e 'cfha (deleted)' -e rejoin`,
     );
-  writeSitesFile(pair, keys);
+  writeSitesFile(pair, { ...earlier, tls: 'none' });
   await expectCall(pair, 'upgrade-cfha sites.yaml', { says: 'nothing was executed' });
+  await underOneSession(pair, () => expectCall(pair, 'apply sites.yaml --yes'));
+  for (const node of testbed.nodes())
+    expect((await listFormerCalls((script) => pair.sh(node, script))) === '', `${node} has a unit of the last release`);
   const rows = await ask(pair, 'db1', 'select count(*) from beats');
   await untilStandby(pair, 'db2');
   await testbed.power('off', 'db1');
@@ -120,8 +153,8 @@ async function operateFromWorkstation(testbed: Testbed): Promise<void> {
 
 export const workstationCases: readonly Case<Testbed>[] = [
   {
-    name: 'workstation: one command upgrades an earlier pair under one session, and the pair survives a takeover',
-    level: 'full',
+    name: 'workstation: a pair of the last release is upgraded site by site under one session, and survives a takeover',
+    level: 'release',
     labels: ['data-safety'],
     play: upgradeAndTakeOver,
   },
