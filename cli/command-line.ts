@@ -55,7 +55,9 @@ function findCall(parser: Argv, args: readonly string[], hasDefaultFile: boolean
   parser.showHelp = endParsing;
   register(parser, hasDefaultFile ? makeFileOptional(program) : program, {
     words: args,
-    report: (found) => (call = found),
+    report: (found) => {
+      call = found;
+    },
   });
   try {
     parser.parseSync(args);

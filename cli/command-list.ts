@@ -30,7 +30,7 @@ import { switchoverDeclaration } from './commands/switchover.ts';
 import { unlockDeclaration } from './commands/unlock.ts';
 import { verifyDeclaration } from './commands/verify.ts';
 import { watcherDeclaration } from './commands/watcher.ts';
-import { walFamily } from './commands/wal/index.ts';
+import { walFamily } from './commands/wal.ts';
 import { sitesFamily } from './commands/sites/index.ts';
 import { backupFamily } from './commands/backup/index.ts';
 import { maintainTablesDeclaration } from './commands/maintain-tables.ts';

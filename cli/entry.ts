@@ -38,7 +38,9 @@ startupSnapshot.setDeserializeMainFunction(() => {
   else
     runToCompletion(
       () => runCommand(args),
-      (code) => (process.exitCode = code),
+      (code) => {
+        process.exitCode = code;
+      },
     );
 });
 

@@ -22,7 +22,8 @@ export function buildOfflineArchive(
   const checksums = files.map((file) => `${hash('sha256', readFileSync(file))}  ${basename(file)}\n`);
   writeFileSync(join(work, name, 'SHA256SUMS'), checksums.join(''));
 
-  const [archive, signature] = [join(work, `${name}.tar`), join(work, `${name}.tar.sig`)];
+  const archive = join(work, `${name}.tar`);
+  const signature = join(work, `${name}.tar.sig`);
   const reproducibleOptions = [
     '--sort=name',
     '--owner=root:0',

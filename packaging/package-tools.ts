@@ -68,7 +68,8 @@ export function buildRpm(
   { work, compression }: ToolOptions,
 ): string {
   const architecture = architectureNames[sources.architecture].rpm;
-  const [tree, spec] = [join(work, 'buildroot'), join(work, 'cfha.spec')];
+  const tree = join(work, 'buildroot');
+  const spec = join(work, 'cfha.spec');
   copyIntoTree(tree, files);
   setFileTimes(tree, release);
   writeFileSync(spec, formatSpecFile({ ...release, licence, architecture, files }));

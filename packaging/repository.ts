@@ -55,7 +55,8 @@ export function readLastVersion(): string {
 
 /** Returns the release for the commit of the sources. Without `packager`, the author of the commit is the packager. */
 export function readRelease(packager?: string): Release {
-  const [version, commit] = [readLastVersion(), readCommit()];
+  const version = readLastVersion();
+  const commit = readCommit();
   if (commit === undefined) throw new Error('the sources name no commit: get them with git clone or git archive');
   const { id, committed, author, subject } = commit;
   const since = subject === `${releaseSubject} ${version}` ? undefined : { committed, commit: id.slice(0, 8) };

@@ -1,7 +1,9 @@
 // Reads the segments and the dynamic section of an ELF executable.
 // https://refspecs.linuxfoundation.org/elf/gabi4+/contents.html
 
-export const [loadSegmentType, dynamicSegmentType, executeFlag] = [1, 2, 1];
+export const loadSegmentType = 1;
+export const dynamicSegmentType = 2;
+export const executeFlag = 1;
 export const dynamicTags = {
   end: 0,
   needed: 1,
@@ -29,7 +31,8 @@ export function parseElf(elf: Buffer) {
   const word = (at: number): number => Number(elf.readBigUInt64LE(at));
   const segments = Array.from({ length: elf.readUInt16LE(56) }, (_, i): Segment => {
     const at = word(32) + i * elf.readUInt16LE(54);
-    const [type, flags] = [elf.readUInt32LE(at), elf.readUInt32LE(at + 4)];
+    const type = elf.readUInt32LE(at);
+    const flags = elf.readUInt32LE(at + 4);
     return { at, type, flags, offset: word(at + 8), address: word(at + 16), size: word(at + 32) };
   });
   const fileOffset = (address: number): number => {

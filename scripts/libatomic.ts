@@ -37,7 +37,8 @@ export function removeLibatomic(elf: Buffer): void {
   const file = parseElf(elf);
   const needed = file.entries.filter((entry) => entry.tag === dynamicTags.needed);
   const index = needed.findIndex((entry) => file.text(entry.value) === libatomicDependency.library);
-  const [entry, other] = [needed[index], needed[index + 1]];
+  const entry = needed[index];
+  const other = needed[index + 1];
   if (entry === undefined) return;
   if (elf.readUInt16LE(18) !== 62)
     throw new Error(`${libatomicDependency.library} is needed, but the executable is not for x86-64`);
@@ -89,14 +90,19 @@ function redirectAtomicCalls(file: ElfFile, address: number): void {
 function replaceVersionRequirement({ elf, fileOffset, readTag, text }: ElfFile): void {
   let at = fileOffset(readTag(versionNeedsTag));
   const records = [at];
-  for (let next = elf.readUInt32LE(at + 12); next > 0; next = elf.readUInt32LE(at + 12)) records.push((at += next));
+  for (let next = elf.readUInt32LE(at + 12); next > 0; next = elf.readUInt32LE(at + 12)) {
+    at += next;
+    records.push(at);
+  }
   const isAtomic = (record: number): boolean => text(elf.readUInt32LE(record + 4)) === libatomicDependency.library;
-  const [ours, other] = [records.find(isAtomic), records.find((record) => !isAtomic(record))];
+  const ours = records.find(isAtomic);
+  const other = records.find((record) => !isAtomic(record));
   if (ours === undefined || other === undefined) throw new Error('the versions of the libraries are not as expected');
   if (elf.readUInt16LE(ours + 2) !== 1)
     throw new Error(`more than one version of ${libatomicDependency.library} is needed`);
   elf.copy(elf, ours + 4, other + 4, other + 8);
-  const [ourVersion, otherVersion] = [ours + elf.readUInt32LE(ours + 8), other + elf.readUInt32LE(other + 8)];
+  const ourVersion = ours + elf.readUInt32LE(ours + 8);
+  const otherVersion = other + elf.readUInt32LE(other + 8);
   elf.copy(elf, ourVersion, otherVersion, otherVersion + 4); // hash
   elf.copy(elf, ourVersion + 8, otherVersion + 8, otherVersion + 12); // name
 }

@@ -148,7 +148,8 @@ function simulateScenario([site, ...events]: Scenario, examples: Map<Situation, 
   let facts = site;
   const edges: Edge[] = [];
   const enter = (next: Facts, label: string): void => {
-    const [from, to] = [findSituation(facts), findSituation(next)];
+    const from = findSituation(facts);
+    const to = findSituation(next);
     if (from !== to) edges.push({ from, to, label });
     if (!examples.has(to)) examples.set(to, next);
     facts = next;

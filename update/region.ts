@@ -115,8 +115,9 @@ export async function readView(region: ConnectedRegion): Promise<View> {
   throw new OperationalError('Pacemaker does not answer on any node. See cfha status');
 }
 
-/** How often `waitUntil` checks, and how often it prints the progress at most. */
-const [pollMs, reportMs] = [500, 5000];
+const pollMs = 500;
+/** How often `waitUntil` prints the progress at most. */
+const reportMs = 5000;
 
 /** `limitSeconds`: how long `waitUntil` waits without progress. */
 type Waiting = Pick<ConnectedRegion, 'report' | 'stopping'> & { readonly limitSeconds?: number };
@@ -131,7 +132,8 @@ export async function waitUntil(
   probe: () => Promise<boolean | string>,
 ): Promise<void> {
   const seen = new Set<string>();
-  let [advancedMs, reportedMs] = [monotonicMs(), -Infinity];
+  let advancedMs = monotonicMs();
+  let reportedMs = -Infinity;
   for (let progress = await probe(); progress !== true; progress = await probe()) {
     if (progress !== false && !seen.has(progress)) {
       seen.add(progress);

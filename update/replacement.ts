@@ -45,7 +45,8 @@ export async function copyConfigurationFiles(
   { successor, from }: Procedure,
   data: string,
 ): Promise<void> {
-  const [archive, where] = [`${data}.tar`, { on: successor, user: 'postgres', seconds: Infinity }];
+  const archive = `${data}.tar`;
+  const where = { on: successor, user: 'postgres', seconds: Infinity };
   await callNode(region.hosts, where, nodeFilesCall, { step: 'save', data: from.data, archive });
   await callNode(region.hosts, where, nodeFilesCall, { step: 'restore', data, archive });
   await runAsPostgres(region, successor, ['rm', '--', archive]);

@@ -18,7 +18,10 @@ export function addStatistics(region: ConnectedRegion, procedure: Procedure, clo
   const run: Hosts['run'] = (node, command) => region.hosts.run(node, { ...command, isBeside: true });
   const beside = { ...region, hosts: { ...region.hosts, run } };
   let collecting: Promise<string | undefined> | undefined;
-  const collect = () => (collecting ??= collectStatistics(beside, procedure).then(() => undefined, describeError));
+  const collect = (): Promise<string | undefined> => {
+    collecting ??= collectStatistics(beside, procedure).then(() => undefined, describeError);
+    return collecting;
+  };
   const startBeside = (step: Step): Step => ({
     ...step,
     run: () => {

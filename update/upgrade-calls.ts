@@ -53,7 +53,8 @@ export const settleUpgradeCall = defineNodeCall({
   answer: z.void(),
   run: ({ source, bindir, carried: { feeds, origins } }, { exec }) =>
     withWorkspace(exec, { source, bindir, access: 'write' }, async (space) => {
-      const [{ data, major }, client] = [space.old, createClient(space)];
+      const { data, major } = space.old;
+      const client = createClient(space);
       const raised = listOriginLines(major, origins);
       if (raised.length > 0 && (await readOriginLimit(space)) === 10)
         appendLines(`${data}/postgresql.auto.conf`, raised);

@@ -41,7 +41,8 @@ type UpgradeRun = { readonly old: string; readonly next: string; readonly depth:
 async function upgrade(region: ConnectedRegion, procedure: Procedure, { old, next, depth }: UpgradeRun): Promise<void> {
   const { successor, from, to, config } = procedure;
   const source = { data: old, programs: from.bindir, config: config ?? from.data };
-  const [{ bindir }, settings] = [to, parseSettings(procedure.settings)];
+  const { bindir } = to;
+  const settings = parseSettings(procedure.settings);
   await callAsPostgres(region, successor, upgradeFilesCall, { step: 'prepare', old, next, bindir });
   const carried = await callOn(region, successor, upgradeNodeCall, { source, bindir, settings, depth, next });
   await copyConfigurationFiles(region, procedure, next);

@@ -29,8 +29,8 @@ export function classifyCall({ node, command, values }: Omit<ParsedCall, 'args'>
   const { effect, group, target } = command;
   const name = node.name.replace('cfha ', '');
   const isElsewhere = ['service', 'internal'].includes(group) || ['feed', 'witness'].includes(target);
-  if ([effect === 'reads', isElsewhere, unrecorded.includes(name)].includes(true)) return 'unrecorded';
+  if (effect === 'reads' || isElsewhere || unrecorded.includes(name)) return 'unrecorded';
   const isOnSite = target === 'site' || (isPair && target === 'one node');
   const hasOption = concurrentOptions.some((option) => Boolean(getOwn(values, option)));
-  return [isOnSite, hasOption, concurrent.includes(name)].includes(true) ? 'concurrent' : 'exclusive';
+  return isOnSite || hasOption || concurrent.includes(name) ? 'concurrent' : 'exclusive';
 }

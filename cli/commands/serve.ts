@@ -63,10 +63,11 @@ export const serveDeclaration = declareCommand({
     uninstall: declareSwitch('Stop and remove the systemd unit'),
     ...unattendedOptions,
   },
-  check: ({ install, uninstall, plan, json }) =>
-    install && uninstall
-      ? '--install and --uninstall exclude each other'
-      : install || uninstall || !(plan || json) || '--plan and --json need --install or --uninstall',
+  check: ({ install, uninstall, plan, json }) => {
+    if (install && uninstall) return '--install and --uninstall exclude each other';
+    if ((plan || json) && !install && !uninstall) return '--plan and --json need --install or --uninstall';
+    return true;
+  },
   examples: [
     ['cfha serve --install', 'on every server, as root'],
     ['cfha serve --install --allow 10.77.0.0/24', 'only for that network, which also gets /metrics and /status'],

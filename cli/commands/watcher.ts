@@ -26,11 +26,12 @@ export const watcherDeclaration = declareCommand({
     'storage-guard': { type: 'boolean', default: false, hidden: true },
     ...unattendedOptions,
   },
-  check: ({ 'storage-limit': limit = 0, install, plan, json }) =>
-    (plan || json) && install !== true
-      ? '--plan and --json need --install'
-      : isValidStorageLimit(limit) ||
-        `--storage-limit must be 0, or a whole number of at least ${minStorageLimitSeconds}`,
+  check: ({ 'storage-limit': limit = 0, install, plan, json }) => {
+    if ((plan || json) && install !== true) return '--plan and --json need --install';
+    return (
+      isValidStorageLimit(limit) || `--storage-limit must be 0, or a whole number of at least ${minStorageLimitSeconds}`
+    );
+  },
   examples: [['cfha watcher', 'as root on each node; cfha bootstrap installs the unit']],
   exitCodes: {
     0: 'installed, or ended by a signal',

@@ -22,7 +22,8 @@ export async function chooseNode<Node extends Candidate>(
   { region, role }: Wanted,
 ): Promise<Choice<Node> | NoChoice> {
   const usable: Choice<Node>[] = [];
-  const [silent, foreign]: [string[], string[]] = [[], []];
+  const silent: string[] = [];
+  const foreign: string[] = [];
   const enough = Promise.withResolvers<undefined>();
   const consider = (choice: Choice<Node>): void => {
     usable.push(choice);
@@ -31,7 +32,10 @@ export async function chooseNode<Node extends Candidate>(
   };
   const hear = async (node: Node): Promise<void> => {
     const reply = await node.reply;
-    if ('problem' in reply) return void silent.push(`${node.name}: ${reply.problem}`);
+    if ('problem' in reply) {
+      silent.push(`${node.name}: ${reply.problem}`);
+      return;
+    }
     const mismatch = findMismatch(reply, region, node.name);
     if (mismatch === undefined) consider({ node, greeting: reply });
     else foreign.push(`${node.name}: ${mismatch}`);

@@ -81,7 +81,8 @@ export const noDroppedError: Rule.RuleModule = {
     return {
       CatchClause: (node) => checkHandler(node, node),
       CallExpression: (node) => {
-        const [callback, name] = [findErrorCallback(node), getCalleeName(node)];
+        const callback = findErrorCallback(node);
+        const name = getCalleeName(node);
         if (callback !== undefined) checkHandler(resolveFunction(callback, context.sourceCode), callback);
         if (returnsFailurePattern.test(name) && isUnread(node))
           context.report({ node, messageId: 'unread', data: { name } });

@@ -68,7 +68,8 @@ export async function findNewestCib(region: ReachedRegion): Promise<NodeCib | un
 }
 
 function compareVersions(a: NodeCib, b: NodeCib): number {
-  const [first, second] = [a.cib.attributes, b.cib.attributes];
+  const first = a.cib.attributes;
+  const second = b.cib.attributes;
   return (
     Number(first['admin_epoch']) - Number(second['admin_epoch']) ||
     Number(first['epoch']) - Number(second['epoch']) ||

@@ -36,7 +36,8 @@ function parseVersions(list: string): ReadonlyMap<string, string> {
 }
 
 export function describePackageChanges(listBefore: string, listAfter: string): readonly string[] {
-  const [before, after] = [parseVersions(listBefore), parseVersions(listAfter)];
+  const before = parseVersions(listBefore);
+  const after = parseVersions(listAfter);
   const changes = [...new Set([...before.keys(), ...after.keys()])]
     .filter((name) => before.get(name) !== after.get(name))
     .map((name) => `${name} ${before.get(name) ?? '(none)'} -> ${after.get(name) ?? '(none)'}`);

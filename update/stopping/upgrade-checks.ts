@@ -81,7 +81,8 @@ export async function awaitReplay(
   const { primary, successor } = servers;
   const query = createQuery(region, servers);
   const readPosition = async (node: string, lsn: string) => BigInt(await query(node, `select ${lsn} - '0/0'`));
-  let [first, least]: (bigint | undefined)[] = [];
+  let first: bigint | undefined;
+  let least: bigint | undefined;
   const probe = async (): Promise<boolean | string> => {
     const flushed = await readPosition(primary, 'pg_current_wal_flush_lsn()');
     const replayed = await readPosition(successor, 'pg_last_wal_replay_lsn()');
