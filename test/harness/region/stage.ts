@@ -1,14 +1,16 @@
 // A region on a testbed, with the functions that scenarios, benches and the demo share.
 import { createHash } from 'node:crypto';
-import { copyFileSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { copyFileSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { executablePath } from '../../../region/inventory/paths.ts';
+import { heldBuildVariable } from '../../../packaging/build-record.ts';
+import { holdExecutable } from '../cache/executable.ts';
+import { readCheckout } from '../cache/sources.ts';
 import { root } from '../checkout.ts';
 import type { ClientOptions } from '../testbed/client-process.ts';
 import { dataDiskOf } from '../testbed/disks/data-disk.ts';
 import { postgresVersions } from '../testbed/disks/rootfs.ts';
 import { nodeFiles } from '../testbed/layout.ts';
-import { must } from '../testbed/processes.ts';
 import type { Outcome, RunOptions, RunningClient, Testbed } from '../testbed/testbed.ts';
 import { openTestbed } from '../testbed/testbed.ts';
 import { expect, waitUntil } from '../waiting.ts';
@@ -197,9 +199,7 @@ export async function keepBootstrapped(stage: Stage, state: State = 'bootstrappe
   await untilHealthy(stage, 180);
 }
 
-/** Builds the executable if it is not there. */
-export async function ensureExecutable(say: Say): Promise<void> {
-  if (existsSync(built)) return;
-  say('building dist/cfha');
-  await must(process.execPath, [join(root, 'scripts/build.ts')], { cwd: root });
+/** Builds the executable if its sources have changed, unless this run holds one already. */
+export async function ensureExecutable(): Promise<void> {
+  if (process.env[heldBuildVariable] === undefined) await holdExecutable(readCheckout());
 }

@@ -66,7 +66,7 @@ export async function withTestbed<T>({ name, keep }: Place, play: (testbed: Test
   };
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, stop);
   try {
-    await ensureExecutable(say);
+    await ensureExecutable();
     return await play(testbed);
   } finally {
     await wipe();

@@ -113,7 +113,7 @@ async function stageFor({ name, running }: Options): Promise<Stage> {
     await untilHealthy(stage, 60);
     return stage;
   }
-  await ensureExecutable(say);
+  await ensureExecutable();
   const stage = await openStage(name, say);
   await begin(stage, 'bootstrapped');
   return stage;
@@ -133,7 +133,7 @@ function onStage(bench: (stage: Stage, rounds: number) => Promise<Report>): Benc
 function onOwnStage(kind: Kind, bench: (stage: Stage, options: Options) => Promise<Report>): Bench {
   return async (options) => {
     try {
-      await ensureExecutable(say);
+      await ensureExecutable();
       return await bench(await openStage(options.name, say, kind), options);
     } finally {
       if (!options.keep) await openTestbed(options.name).down({ wipe: true });

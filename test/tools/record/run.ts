@@ -7,6 +7,7 @@ import { regionFileSchema } from '../../../region/file/schema.ts';
 import { createCibFile } from '../../harness/platforms/cib-file.ts';
 import { inRelease, type Release } from '../../harness/platforms/in-release.ts';
 import { recordedRegion, spoiled } from '../../harness/region/kinds/recorded.ts';
+import { ensureExecutable } from '../../harness/region/stage.ts';
 import { asSuite } from '../../harness/testbed/disks/rootfs.ts';
 
 async function record(release: Release): Promise<void> {
@@ -26,4 +27,5 @@ async function record(release: Release): Promise<void> {
   console.log(`${out}: ${build.length + repair.length} commands recorded`);
 }
 
+await ensureExecutable();
 for (const suite of process.argv.slice(2)) await inRelease(asSuite(suite), record);

@@ -61,7 +61,7 @@ export async function playCampaign<S extends Setup>(
   const keepsDisks = options.flags.includes('keep-disks');
   const keep = keepsDisks || options.flags.includes('keep-regions');
   const groups = Map.groupBy(cases, ({ outage: { setup } }) => setup.testbed ?? setup.name);
-  await ensureExecutable(say);
+  await ensureExecutable();
   await inLanes([...groups], options.jobs ?? 1, async ([suffix, own]) => {
     const setup = own[0]?.outage.setup;
     if (setup === undefined || isOutOfTime(options)) return;

@@ -30,7 +30,7 @@ type Run = Readonly<{
 
 export async function benchFailover(extent: Extent, say: Say): Promise<Omit<Report, 'bench'>> {
   const { name, works, rounds } = extent;
-  await ensureExecutable(say);
+  await ensureExecutable();
   const startMs = performance.now();
   const results: Result[] = [];
   const sayWithTime: Say = (line) =>
