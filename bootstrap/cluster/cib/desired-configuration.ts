@@ -82,6 +82,7 @@ export function buildDesiredConfiguration(
     properties: {
       'stonith-enabled': 'true',
       'stonith-max-attempts': 'INFINITY',
+      'load-threshold': '10000%',
       'priority-fencing-delay': `${String(selectFencingDelay(spec, corosync))}s`,
       ...listStartProperties(spec),
     },

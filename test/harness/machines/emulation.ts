@@ -5,7 +5,6 @@ import { playWithClient, readPair, untilAllStream, type Ending } from '../ending
 import { rowCase } from '../endings/play.ts';
 import { readCrmMon } from '../region/seen.ts';
 import { expectBootstrap, withRegionFile, type Stage } from '../region/stage.ts';
-import { turnOffThrottling } from '../region/throttling.ts';
 import { pcs, shell } from '../region/words.ts';
 import type { RegionCase } from '../suite/on-testbed.ts';
 import { sleep } from '../testbed/processes.ts';
@@ -71,7 +70,6 @@ export async function relaxTimeouts(stage: Stage): Promise<void> {
   const operations = ['start', 'stop'].flatMap((name) => [name, 'timeout=120s']);
   await pcs(stage, stage.nodes[0], 'resource', 'update', 'pgvip', 'op', ...operations);
   await pcs(stage, stage.nodes[0], 'resource', 'op', 'defaults', 'update', 'timeout=120s');
-  await turnOffThrottling(stage.testbed, stage.nodes[0]);
 }
 
 /**

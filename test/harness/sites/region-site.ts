@@ -4,7 +4,6 @@ import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { writeRegionFile, type RegionFile } from '../region/region-file.ts';
-import { turnOffThrottling } from '../region/throttling.ts';
 import { built, gtm, pairOn, put, setUpTrafficManager, type Pair } from './pair.ts';
 import { say } from '../suite/case.ts';
 import { addressOf, nodeFiles, vipAddress } from '../testbed/layout.ts';
@@ -68,7 +67,6 @@ async function bootstrapRegion(pair: Pair, template: RegionFile, { name, nodes, 
     timeoutMs: 1_200_000,
   });
   expect(code === 0, `cfha bootstrap ${name}.yaml: exit code ${code}\n${stdout}${stderr}`);
-  await turnOffThrottling(pair.testbed, nodes[0] ?? '');
   say(`the region ${name} runs`);
 }
 

@@ -5,7 +5,6 @@ import type { MajorVersion } from '../../harness/postgres/installations.ts';
 import { installVersion } from '../../harness/postgres/node-installation.ts';
 import type { Disks } from '../../harness/region/disks.ts';
 import { findDebianPaths, type Stage } from '../../harness/region/stage.ts';
-import { turnOffThrottling } from '../../harness/region/throttling.ts';
 
 export type Shape = Readonly<{ mode: 'sync' | 'async'; from: MajorVersion; to: MajorVersion }>;
 
@@ -59,6 +58,5 @@ export async function buildRegion(stage: Stage, shape: Shape, { make, install }:
   const folder = createFolder(stage, 'administrator');
   folder.set(listKeys(shape));
   await folder.expectExit(0, 'bootstrap region.yaml');
-  await turnOffThrottling(stage.testbed, stage.nodes[0]);
   return withVersion({ stage, folder, shape }, shape.from);
 }

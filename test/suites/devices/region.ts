@@ -6,7 +6,6 @@ import { parse } from 'yaml';
 import { createFolder, type Folder } from '../../harness/bootstrap/folder.ts';
 import { root } from '../../harness/checkout.ts';
 import type { Stage } from '../../harness/region/stage.ts';
-import { turnOffThrottling } from '../../harness/region/throttling.ts';
 import { becomesTrue } from '../../harness/waiting.ts';
 import { devicePassword, installDevices } from './rack/devices.ts';
 import { servers, withRack, type Rack } from './rack/rack.ts';
@@ -48,9 +47,8 @@ export function inRack(heading: string, play: (scene: Scene) => Promise<void>): 
     });
 }
 
-export async function bootstrap({ stage, folder }: Scene, option = ''): Promise<void> {
+export async function bootstrap({ folder }: Scene, option = ''): Promise<void> {
   await folder.expectExit(0, `bootstrap region.yaml ${option}`.trim());
-  await turnOffThrottling(stage.testbed, servers[0]);
 }
 
 export const awaitUnproved = (scene: Scene): Promise<string> =>

@@ -8,7 +8,6 @@ import { installVersion } from '../../harness/postgres/node-installation.ts';
 import { withDisks } from '../../harness/region/disks.ts';
 import { sqlOn } from '../../harness/region/several.ts';
 import { findDebianPaths, type Stage } from '../../harness/region/stage.ts';
-import { turnOffThrottling } from '../../harness/region/throttling.ts';
 import { untilFits } from '../../harness/waiting.ts';
 
 export type Scene = Readonly<{ stage: Stage; folder: Folder }>;
@@ -35,7 +34,6 @@ export const inRegion =
       const folder = createFolder(bare, 'administrator');
       folder.set({ ...keys, 'postgres.version': version });
       await folder.expectExit(0, 'bootstrap region.yaml');
-      await turnOffThrottling(bare.testbed, bare.nodes[0]);
       const stage = { ...bare, paths: findDebianPaths(version) };
       await sqlOn(stage, await findPrimary(stage), schema);
       await play({ stage, folder });

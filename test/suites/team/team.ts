@@ -1,7 +1,6 @@
 // The stage of the team's cases: a synchronous region on db1 and db2, the bare host db3, and two administrators.
 import { selectMembers } from '../../harness/bootstrap/members.ts';
 import { begin, withRegionFile, type Stage } from '../../harness/region/stage.ts';
-import { turnOffThrottling } from '../../harness/region/throttling.ts';
 import type { Case } from '../../harness/suite/case.ts';
 import type { RegionCase } from '../../harness/suite/on-testbed.ts';
 import { createFolder, openFolder, type Folder } from '../../harness/bootstrap/folder.ts';
@@ -29,11 +28,8 @@ export function selectTwoNodes(all: Stage): Stage {
 
 async function openTeam(all: Stage, saves: boolean): Promise<Team> {
   const stage = selectTwoNodes(all);
-  const bootstrap: Stage['bootstrap'] = async () => {
-    const outcome = await stage.on('admin', createFolder(stage, 'founder').formatCall('bootstrap region.yaml'));
-    if (outcome.code === 0) await turnOffThrottling(stage.testbed, 'db1');
-    return outcome;
-  };
+  const bootstrap: Stage['bootstrap'] = () =>
+    stage.on('admin', createFolder(stage, 'founder').formatCall('bootstrap region.yaml'));
   await begin({ ...stage, bootstrap }, 'bootstrapped', { saves });
   const founder = openFolder(stage, 'founder');
   return { stage, all, alice: founder.copyFor('alice'), bob: founder.copyFor('bob') };

@@ -8,6 +8,7 @@
         <nvpair id="cib-bootstrap-options-cluster-name" name="cluster-name" value="dc1"/>
         <nvpair id="cib-bootstrap-options-stonith-enabled" name="stonith-enabled" value="true"/>
         <nvpair id="cib-bootstrap-options-stonith-max-attempts" name="stonith-max-attempts" value="INFINITY"/>
+        <nvpair id="cib-bootstrap-options-load-threshold" name="load-threshold" value="10000%"/>
         <nvpair id="cib-bootstrap-options-priority-fencing-del" name="priority-fencing-delay" value="5s"/>
       </cluster_property_set>
     </crm_config>

@@ -4,6 +4,7 @@
       <cluster_property_set id="cib-bootstrap-options">
         <nvpair id="cib-bootstrap-options-stonith-enabled" name="stonith-enabled" value="true"/>
         <nvpair id="cib-bootstrap-options-stonith-max-attempts" name="stonith-max-attempts" value="INFINITY"/>
+        <nvpair id="cib-bootstrap-options-load-threshold" name="load-threshold" value="10000%"/>
         <nvpair id="cib-bootstrap-options-priority-fencing-del" name="priority-fencing-delay" value="5s"/>
       </cluster_property_set>
     </crm_config>
@@ -24,7 +25,6 @@
       <primitive id="pgvip" class="ocf" type="IPaddr2" provider="heartbeat">
         <instance_attributes id="pgvip-instance_attributes">
           <nvpair id="pgvip-instance_attributes-cidr_netmask" name="cidr_netmask" value="24"/>
-          <nvpair id="pgvip-instance_attributes-iflabel" name="iflabel" value="pgvip"/>
           <nvpair id="pgvip-instance_attributes-ip" name="ip" value="10.77.0.100"/>
         </instance_attributes>
         <operations>

@@ -6,7 +6,6 @@ import { showEvidence } from '../../../harness/region/evidence.ts';
 import { locateCa } from '../../../harness/region/kinds/tls.ts';
 import { primaryOf, readCrmMon } from '../../../harness/region/seen.ts';
 import { begin, openStage, withRegionFile, type Stage } from '../../../harness/region/stage.ts';
-import { turnOffThrottling } from '../../../harness/region/throttling.ts';
 import { say } from '../../../harness/suite/case.ts';
 import { vipAddress } from '../../../harness/testbed/layout.ts';
 import { expect } from '../../../harness/waiting.ts';
@@ -55,7 +54,6 @@ async function prepareRegion(subject: Subject, isClean: boolean): Promise<void> 
   await restoreVcenter(stage);
   await begin(stage, 'on-data-disks');
   const primary = await findPrimary(stage);
-  await turnOffThrottling(stage.testbed, primary);
   await installApplication(stage, primary);
   expect(await becomesGreen(subject, 120), 'the status of a new region is not green');
 }

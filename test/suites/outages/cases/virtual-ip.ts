@@ -2,7 +2,6 @@
 import { untilHealthy, withRegionFile, type Stage } from '../../../harness/region/stage.ts';
 import { untilMoreRows } from '../../../harness/region/survived.ts';
 import { waitForPower } from '../../../harness/region/until.ts';
-import { turnOffThrottling } from '../../../harness/region/throttling.ts';
 import { shell, sql } from '../../../harness/region/words.ts';
 import { expectNoLoss, whileUndisturbed } from '../../../harness/region/writing.ts';
 import type { RegionCase } from '../../../harness/suite/on-testbed.ts';
@@ -41,7 +40,6 @@ async function buildRegion(stage: Stage, edit: (text: string) => string): Promis
     .replace('prefix: 24 }', `prefix: 24, more: [{ address: "${vipAddress6}", prefix: 64 }] }`);
   const { code, stdout, stderr } = await withRegionFile(stage, 'two-networks.yaml', edit(text)).bootstrap();
   expect(code === 0, `bootstrap: ${stdout}${stderr}`);
-  await turnOffThrottling(stage.testbed, stage.nodes[0]);
 }
 
 const setCarrier = ({ testbed }: Stage, node: string, state: 'up' | 'down') =>

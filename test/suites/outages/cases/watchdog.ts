@@ -8,7 +8,6 @@ import {
   withQuorumDevice,
 } from '../../../harness/region/kinds/quorum-device.ts';
 import { expectBootstrap, untilHealthy, withRegionFile, type Stage } from '../../../harness/region/stage.ts';
-import { turnOffThrottling } from '../../../harness/region/throttling.ts';
 import { expectPassed, verify } from '../../../harness/region/verify.ts';
 import { shell, sql } from '../../../harness/region/words.ts';
 import { expectNoLoss } from '../../../harness/region/writing.ts';
@@ -66,7 +65,6 @@ async function playDrills(stage: Stage, names: string): Promise<void> {
 }
 
 async function surviveLosses(stage: Stage): Promise<void> {
-  await turnOffThrottling(stage.testbed, stage.nodes[0]);
   await loseHost(stage, 'dead');
   await loseHost(stage, 'cut off');
   await playDrills(stage, 'host');
@@ -122,7 +120,6 @@ async function playWithoutDevice(bare: Stage): Promise<void> {
   const { pair } = withQuorumDevice(split);
   const stage = withoutDevice(pair, '{}');
   expect((await expectBootstrap(stage, 0)).includes('fails over by itself'), 'bootstrap does not name the outcome');
-  await turnOffThrottling(stage.testbed, stage.nodes[0]);
   await loseHost(stage, 'dead');
   await loseHost(stage, 'cut off');
   await playDrills(stage, 'fence,host');

@@ -13,7 +13,6 @@ import {
 import { withDisks, type Disks } from '../../../harness/region/disks.ts';
 import { hacluster, prepareQuorumHost } from '../../../harness/region/kinds/quorum-device.ts';
 import type { Stage } from '../../../harness/region/stage.ts';
-import { turnOffThrottling } from '../../../harness/region/throttling.ts';
 import type { RegionCase } from '../../../harness/suite/on-testbed.ts';
 import { offerPackages } from '../../../harness/testbed/disks/packages.ts';
 import { vipAddress } from '../../../harness/testbed/layout.ts';
@@ -49,7 +48,6 @@ async function buildRegion(all: Stage, shape: Shape): Promise<Scene> {
   folder.write('hacluster.password', hacluster);
   folder.set(listKeys(shape));
   await folder.expectExit(0, 'bootstrap region.yaml');
-  await turnOffThrottling(all.testbed, 'db1');
   await installApplication(all, await findPrimary(all));
   return { stage: all, folder, shape };
 }

@@ -10,7 +10,6 @@ import { parseJournal } from '../../../../verify/measure/phases.ts';
 import { mendShellfuncs } from '../../../harness/migration/by-hand.ts';
 import { readCrmMon, type Seen } from '../../../harness/region/seen.ts';
 import { begin, untilHealthy, type Stage } from '../../../harness/region/stage.ts';
-import { turnOffThrottling } from '../../../harness/region/throttling.ts';
 import { killPostmaster, shell, stopNode } from '../../../harness/region/words.ts';
 import { sleep } from '../../../harness/testbed/processes.ts';
 import { waitUntil } from '../../../harness/waiting.ts';
@@ -136,7 +135,6 @@ export function openPacemaker(stage: Stage, agent: Agent): Cluster {
     idleMs: 60_000,
     prepare: async (work) => {
       await forgetFailures(stage);
-      await turnOffThrottling(stage.testbed, first);
       if (agent === 'floor') await prepareFloor(work);
       await waitForPrimary(stage, agent);
       if (work.isFast) await (fastTimeouts ??= useFastTimeouts(stage));

@@ -398,7 +398,10 @@ describe('a part that another tool has removed', () => {
     ],
     [
       'a property',
-      { ...whole, properties: { 'stonith-enabled': 'true', 'stonith-max-attempts': 'INFINITY' } },
+      {
+        ...whole,
+        properties: { 'stonith-enabled': 'true', 'stonith-max-attempts': 'INFINITY', 'load-threshold': '10000%' },
+      },
       ['property priority-fencing-delay is not set, not 5s'],
     ],
     ['a default', { ...whole, resourceDefaults: {} }, ['resource default resource-stickiness is not set, not 100']],
