@@ -10,12 +10,11 @@ import type { Output } from '../lib/host/terminal.ts';
 import { buildRegionView } from '../lib/pacemaker/cib/region-view.ts';
 import { parseCib } from '../lib/pacemaker/cib/sections.ts';
 import { attributeEntries } from './attribution.ts';
-import { formatChange, formatChanges } from './change-report.ts';
 import { findHistoryEntries } from './entries.ts';
 import type { HistoryEntry } from './entry.ts';
 import { listRecordedLines, readNodeRecords, removeRepeatedLines, type NodeRecords } from './node-records.ts';
 import { readPairRecords } from './pair-records.ts';
-import { formatHistory, formatHistoryJson } from './report.ts';
+import { formatHistory, formatHistoryJson, formatChange, formatChanges } from './report.ts';
 import { parseLoggedEvents, type RegionResources } from './signs.ts';
 import { buildSiteEntries } from './site-entries.ts';
 

@@ -5,8 +5,7 @@ import { asyncmonFailureExplanation } from '../meta/watcher.ts';
 import { findLoss, findProtection } from './loss.ts';
 import type { LoggedEvent } from './signs.ts';
 import { type PhaseName, type Phase, type HistoryEntry, automaticInitiator } from './entry.ts';
-import { findMessageEntries } from './message-entries.ts';
-import { findStandbyFailures } from './standby-failures.ts';
+import { findMessageEntries, findStandbyFailures } from './message-entries.ts';
 import { findStandaloneFencings } from './fencing-entries.ts';
 
 /** The longest time from an administrator's confirmation of a plan to the role change that the plan causes. */

@@ -1,7 +1,7 @@
-// Builds the history's rejoins and refusals from the agent's messages. Pure.
+// Builds the history's rejoins and refusals, from the agent's messages and the failed monitors of standbys. Pure.
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import type { LoggedEvent, Message } from './signs.ts';
-import { repetitionWindowMs, type HistoryEntry } from './entry.ts';
+import { repetitionWindowMs, type HistoryEntry, automaticInitiator } from './entry.ts';
 
 /** The codes of the agent's messages that become history entries of the kind `rejoin`. */
 const rejoinCodes = ['REWINDING', 'CLONING', 'UNLOCKED', 'CANNOT_FOLLOW'];
@@ -67,3 +67,29 @@ function findWinner({ code, node, atMs }: Message, events: readonly LoggedEvent[
 /** Returns true if, after this event, a repeated message of the agent on `node` gets a new history entry. */
 const endsMessageRepetition = (event: LoggedEvent, node: string): boolean =>
   event.kind === 'promoted' || (event.kind === 'streaming' && isSameNode(event.node, node));
+
+/** A failure gets no entry here if another entry tells of it: a promotion, or a message of the node's agent. */
+export function findStandbyFailures(events: readonly LoggedEvent[]): readonly HistoryEntry[] {
+  const causes = new Map<string, string>();
+  return events.flatMap((event) => {
+    if (event.kind === 'promoted') causes.clear();
+    if (!('node' in event)) return [];
+    const { node, atMs } = event;
+    const key = node.toLowerCase();
+    const cause = causes.get(key);
+    const failure = describeFailedMonitor(event);
+    if (failure !== undefined) causes.set(key, failure);
+    if (event.kind === 'streaming' || isMessageWithEntry(event)) causes.delete(key);
+    return event.kind === 'streaming' && cause !== undefined
+      ? [{ kind: 'rejoin', atMs, node, cause, by: automaticInitiator, phases: [] }]
+      : [];
+  });
+}
+
+function describeFailedMonitor(event: LoggedEvent): string | undefined {
+  if (event.kind !== 'failed' || event.operation !== 'monitor') return undefined;
+  return `PostgreSQL failed on ${event.node} (${event.because ?? 'see its log'}), and streams again`;
+}
+
+const isMessageWithEntry = (event: LoggedEvent): boolean =>
+  event.kind === 'message' && historyMessageCodes.includes(event.code);

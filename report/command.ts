@@ -2,13 +2,13 @@
 // writes one .tar.gz file.
 import { resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { formatChanges } from '../history/report.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { cleanLines } from '../lib/host/foreign-text.ts';
 import { redactSecrets } from '../lib/host/log.ts';
 import type { Output } from '../lib/host/terminal.ts';
 import { formatSize } from '../lib/units/size.ts';
 import { programVersion } from '../meta/program-version.ts';
-import { formatChanges } from '../history/change-report.ts';
 import { readRegionHistory } from '../history/command.ts';
 import { collectDiagnosis } from '../diagnose/command.ts';
 import type { Hosts } from '../lib/host/hosts.ts';

@@ -6,6 +6,7 @@ import { createActors, type ActorOptions } from './act/actors.ts';
 import { createFailureClearer } from './act/clearing.ts';
 import { watchPeer } from './act/fencing/peer.ts';
 import { watchFencings } from './act/fencing/power-on.ts';
+import { createNodeReturn } from './act/leftovers/marks-task.ts';
 import { watchPostmaster } from './act/postmaster.ts';
 import { createClusterMemory } from './cluster-memory.ts';
 import { createMeasurers } from './measure/measurers.ts';
@@ -14,7 +15,6 @@ import { answerMonitors, createMonitorCheck, leaveSomeMonitorsToAgent } from './
 import type { WatcherContext } from './region.ts';
 import type { StandingSession } from './standing-session.ts';
 import { superviseStorageGuard } from './storage/guard-process.ts';
-import { createNodeReturn } from './act/leftovers/node-return.ts';
 
 export type WatcherOptions = ActorOptions & {
   readonly resource: string | undefined;

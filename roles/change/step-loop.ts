@@ -5,6 +5,9 @@ import { createReporter } from '../../lib/command/plan.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
+import { formatLsn } from '../../lib/postgres/wal/lsn.ts';
+import { createMonitorContext } from '../../status/collect/server/local-query.ts';
+import { queryOtherServer } from '../../status/collect/server/other-server.ts';
 import {
   type Shutdown,
   selectNextStep,
@@ -12,8 +15,13 @@ import {
   type CommandProgress,
   type RegionCommand,
 } from '../region-command.ts';
-import { findPrimaryNode, getAttribute, type View } from '../../lib/pacemaker/cib/region-view.ts';
-import { watchReplayPosition } from './replay-position.ts';
+import {
+  findPrimaryNode,
+  getAttribute,
+  type View,
+  findNode,
+  isStreaming,
+} from '../../lib/pacemaker/cib/region-view.ts';
 import { watchRecoveryRecords } from '../../meta/recovery-record.ts';
 import { listRecoveries } from '../../status/judge/nodes/recovery.ts';
 import type { MarkKind } from '../../lib/pacemaker/marks.ts';
@@ -33,6 +41,33 @@ export type StepContext = {
   /** With this, the poolers are paused before the first step, and resumed as soon as a primary serves again. */
   readonly poolerPause?: { readonly shutdown: Shutdown; readonly setPaused: (isPaused: boolean) => Promise<void> };
 };
+
+const replayQueryIntervalMs = 5000;
+
+/**
+ * Returns a function that gives the last known LSN of a node's standby, and asks the server at most every five seconds.
+ * After a long clone, the standby first replays the WAL of those hours from the archive, which the CIB does not show.
+ * The result stays the same while the server does not answer, so that silence is no progress.
+ */
+function watchReplayPosition(name: string | undefined, exec: Exec): (view: View) => Promise<string | undefined> {
+  let position: string | undefined;
+  let askedMs = monotonicMs();
+  return async (view) => {
+    const node = name === undefined ? undefined : findNode(view, name);
+    const runs = node?.role === 'Unpromoted' && getAttribute(view, node, 'status') !== 'STOP';
+    if (!runs || isStreaming(view, node) || monotonicMs() - askedMs < replayQueryIntervalMs) return position;
+    position = (await queryPosition(node.name, view, exec)) ?? position;
+    askedMs = monotonicMs();
+    return position;
+  };
+}
+
+async function queryPosition(node: string, view: View, exec: Exec): Promise<string | undefined> {
+  const context = await createMonitorContext(view, exec);
+  if (context === undefined) return undefined;
+  const answer = await queryOtherServer(node, context);
+  return 'answers' in answer && answer.inRecovery ? formatLsn(answer.answers.end) : undefined;
+}
 
 /** Takes the steps of a command until it ends, and reads the CIB again after each step. Returns the exit code. */
 export async function takeSteps(command: RegionCommand, before: View, context: StepContext): Promise<0 | 1 | 3> {

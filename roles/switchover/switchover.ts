@@ -1,6 +1,6 @@
 // The plan of `cfha switchover`, which promotes a standby without data loss, and the reasons to refuse it. steps.ts has
 // the steps.
-import { readPromotionObstacle } from '../../status/judge/nodes/standby-obstacle.ts';
+import { readPromotionObstacle } from '../../status/judge/nodes/obstacles.ts';
 import { formatRemedy } from '../../status/report/wording.ts';
 import {
   statusAdvice,

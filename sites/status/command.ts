@@ -1,7 +1,7 @@
 // `cfha sites status`: the status that one site sees, or the report of both sites.
 import type { Hosts } from '../../lib/host/hosts.ts';
 import { readOwnServer } from '../../status/collect/server/own-server.ts';
-import type { CheckedState } from '../../status/present/check/checked-state.ts';
+import type { CheckedState } from '../../status/present/check/services.ts';
 import type { StatusQuestion } from '../../status/present/remote/remote-status.ts';
 import { formatStatus } from '../../status/present/status-text.ts';
 import { createPairStatusReader } from '../commands/status.ts';

@@ -44,10 +44,9 @@ import { findMissedChanges, findUnprotectedSlots } from './cluster/consumers.ts'
 import { findFencingProblems, findFencingWarnings } from './fencing/problems.ts';
 import type { Problem, Warning } from './finding.ts';
 import { backlogTopic, findSlowReplays } from './nodes/backlog.ts';
-import { findUnguardedAddresses } from './nodes/network-programs.ts';
-import { findResetWarnings } from './nodes/connection-reset.ts';
+import { findResetWarnings, findUnguardedAddresses } from './nodes/address-protection.ts';
 import { findLeftAttributes, findRestartLoops } from './nodes/leftovers.ts';
-import { findLockouts } from './nodes/lockout.ts';
+import { findLockouts } from './nodes/obstacles.ts';
 import type { Region } from './region.ts';
 import { serverConditions } from './server-conditions.ts';
 import { findFeedServiceWarnings } from './servers/feed-service.ts';

@@ -11,8 +11,7 @@ import {
   findReplicatedBarriers,
   findUnopenableDatabases,
 } from './servers/application.ts';
-import { findUnverifiablePrimary } from './servers/certificate.ts';
-import { doubtClientAccess, findRulesMissingOnPrimary } from './servers/client-rules.ts';
+import { doubtClientAccess, findRulesMissingOnPrimary, findUnverifiablePrimary } from './servers/client-access.ts';
 import { doubtCommitOnDisk, findDiskProblems, findDiskWarnings } from './servers/disks.ts';
 import { findLaxSettings } from './servers/durability.ts';
 import { findEndingSequences, findNearWraparound, findSkippedTables } from './servers/exhaustion.ts';

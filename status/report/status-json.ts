@@ -5,7 +5,7 @@ import { describePreference, describeReaders } from '../judge/cluster/placement.
 import { isConfirmation } from '../../lib/pacemaker/fencing/history.ts';
 import { describeBackups, listBackupResults } from '../judge/nodes/job-findings.ts';
 import type { Region } from '../judge/region.ts';
-import { buildCondition, replaceUndefined } from './condition-json.ts';
+import { buildCondition, replaceUndefined, listWorkJson } from './condition-json.ts';
 import type { ReportedNode, StatusObject } from './status-object.ts';
 import { doesDeviceAnswer } from '../judge/fencing/problems.ts';
 import { describeScheduledSwitchover } from '../judge/cluster/pause-text.ts';
@@ -14,7 +14,6 @@ import { listRejoins } from '../facts/rejoin-progress.ts';
 import { buildNodeState, buildQuorumHost } from './nodes.ts';
 import { describeReadyStandbys } from './wording.ts';
 import { listLossesJson } from './losses.ts';
-import { listWorkJson } from './work-json.ts';
 import { listPowerProofs } from '../../lib/pacemaker/fencing/power/proofs.ts';
 import { describeProofs } from '../judge/fencing/drills.ts';
 import { listPromotableNodes } from '../../lib/pacemaker/standbys.ts';

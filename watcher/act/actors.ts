@@ -5,7 +5,7 @@ import type { Actor, DeclaredActor } from '../actor.ts';
 import type { WatcherContext } from '../region.ts';
 import { createCopyTask } from './address/copy-task.ts';
 import { createCutTask } from './address/cut-task.ts';
-import { createProgramTest } from './address/program-test.ts';
+import { createProgramTest } from './address/devices.ts';
 import { createBackupTask } from './backup-start.ts';
 import { createConnectionTask } from './connections/task.ts';
 import { fitnessMarker } from './fitness-mark.ts';

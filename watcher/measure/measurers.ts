@@ -1,18 +1,20 @@
 // Everything that a node measures about itself for the other nodes.
 import type { StandingSession } from '../standing-session.ts';
-import { createApplicationMeasurer } from './application.ts';
 import { createDisksMeasurer } from './disks.ts';
-import { createLoginMeasurer } from './login.ts';
 import { createProtectionMeasurer } from './protection.ts';
-import { createBacklogMeasurer, createDataTimeMeasurer } from './backlog.ts';
 import { createFeedServiceMeasurer } from './feed-service.ts';
-import { agentErrorMeasurer } from './fencing/agent-error.ts';
-import { createFailureMeasurer } from './last-failure.ts';
+import { createFailureMeasurer, agentErrorMeasurer } from './last-failure.ts';
 import { createPacketLossMeasurer } from './packet-loss.ts';
 import { placementMeasurer } from './placement.ts';
 import { createReachMeasurer } from './reach.ts';
 import { createSavedCibMeasurer } from './saved-cib.ts';
-import { createServerMeasurer } from './server.ts';
+import {
+  createServerMeasurer,
+  createApplicationMeasurer,
+  createBacklogMeasurer,
+  createDataTimeMeasurer,
+  createLoginMeasurer,
+} from './server.ts';
 import { createStepsMeasurer } from './steps.ts';
 import type { Measurer } from '../measurer.ts';
 import { createDeviceTester } from './fencing/device-test.ts';

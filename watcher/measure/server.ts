@@ -1,13 +1,28 @@
-// Repeats the measurement of this server's fitness to be the primary.
+// Repeats the measurements that need a session on a server: its fitness to be the primary, the application's databases
+// and logins, a standby's replay, and its replication login.
 import { monotonicMs } from '../../lib/host/clock.ts';
-import { findNode } from '../../lib/pacemaker/cib/region-view.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
+import { findNode, findPrimaryNode, getNodeName } from '../../lib/pacemaker/cib/region-view.ts';
+import { isSameNode } from '../../lib/pacemaker/node-name.ts';
+import { getReplayDelaySeconds } from '../../lib/pacemaker/node-roles.ts';
+import { createApplicationMeter } from '../../status/collect/application/meter.ts';
 import { createNeedsReader } from '../../status/collect/fitness/catalog.ts';
 import { listNodeHosts } from '../../status/collect/fitness/hosts.ts';
 import { measureFitness } from '../../status/collect/fitness/meter.ts';
+import { createBacklogMeter } from '../../status/collect/server/backlog.ts';
+import { measureDataTime } from '../../status/collect/server/data-time.ts';
+import { createMonitorContext } from '../../status/collect/server/local-query.ts';
+import { createLoginTester } from '../../status/collect/server/replication-login.ts';
 import { keepLocalTarget } from '../../status/collect/server/service-access.ts';
+import { readAgentParameters } from '../../status/facts/agent-parameters.ts';
 import { readRequest } from '../../status/facts/request.ts';
+import { applicationTopic, type ApplicationState } from '../../status/facts/topics/application.ts';
+import { dataTimeTopic, type DataTime } from '../../status/facts/topics/data-time.ts';
+import { loginTopic, type ReplicationLogin } from '../../status/facts/topics/network.ts';
 import { serverTopic, type ServerFitness } from '../../status/facts/topics/server.ts';
+import { backlogTopic, type Backlog } from '../../status/judge/nodes/backlog.ts';
 import { hasNewRequest, isSettled, longRestMs, type MeasureContext, type Measurer } from '../measurer.ts';
+import { selectQueryRunner, type StandingSession } from '../standing-session.ts';
 
 const intervalMs = 20_000;
 
@@ -34,4 +49,64 @@ export function createServerMeasurer(): Measurer<ServerFitness> {
     return last.value;
   };
   return { topic: serverTopic, intervalMs, limitMs: 10_000, restMs: longRestMs, measure };
+}
+
+export function createApplicationMeasurer(session: StandingSession): Measurer<ApplicationState> {
+  const measureApplication = createApplicationMeter();
+  const withTarget = keepLocalTarget();
+  const measure = async (context: MeasureContext): Promise<ApplicationState | undefined> => {
+    if (!isSettled(context) || findNode(context.view, context.node)?.role !== 'Promoted') return undefined;
+    return withTarget(context, (target) =>
+      measureApplication({ ...target, via: selectQueryRunner(session, context) }, readAgentParameters(context.view)),
+    );
+  };
+  // The history needs the settings that were in force at a failover, and the logins in use are learned from samples.
+  return { topic: applicationTopic, intervalMs: 6500, limitMs: 10_000, restMs: 40_000, measure };
+}
+
+export function createBacklogMeasurer(session: StandingSession): Measurer<Backlog> {
+  const measureBacklog = createBacklogMeter();
+  const withTarget = keepLocalTarget();
+  const measure = (context: MeasureContext): Promise<Backlog | undefined> =>
+    isSettledStandby(context)
+      ? withTarget(context, (target) => measureBacklog({ ...target, via: selectQueryRunner(session, context) }))
+      : Promise.resolve(undefined);
+  return { topic: backlogTopic, intervalMs: 5000, limitMs: 10_000, measure };
+}
+
+export function createDataTimeMeasurer(session: StandingSession): Measurer<DataTime> {
+  const withTarget = keepLocalTarget();
+  const measure = (context: MeasureContext): Promise<DataTime | undefined> =>
+    isSettledStandby(context) && getReplayDelaySeconds(findNode(context.view, context.node)) > 0
+      ? withTarget(context, (target) => measureDataTime({ ...target, via: selectQueryRunner(session, context) }))
+      : Promise.resolve(undefined);
+  return { topic: dataTimeTopic, intervalMs: 20_000, limitMs: 10_000, measure };
+}
+
+function isSettledStandby({ view, node }: MeasureContext): boolean {
+  const own = findNode(view, node);
+  return own?.role === 'Unpromoted' && own.pendingOperation === undefined;
+}
+
+export function createLoginMeasurer(): Measurer<ReplicationLogin> {
+  const testLogin = createLoginTester();
+  let failure: ReplicationLogin['failure'];
+  const measure = async (context: MeasureContext): Promise<ReplicationLogin | undefined> => {
+    const { view, exec, node, log } = context;
+    const primary = getNodeName(findPrimaryNode(view));
+    failure = undefined;
+    if (!isSettled(context) || isSameNode(primary, node)) return undefined;
+    const asAgent = await createMonitorContext(view, exec, node);
+    if (asAgent === undefined) throw new OperationalError('it has no user for PostgreSQL');
+    failure = await testLogin(asAgent, log);
+    return { primary, failure };
+  };
+  return {
+    topic: loginTopic,
+    intervalMs: 25_000,
+    limitMs: 15_000,
+    restMs: longRestMs,
+    measure,
+    isUrgent: () => failure !== undefined,
+  };
 }

@@ -1,16 +1,33 @@
 // The problems of a region that follow from the state of its cluster. Pure.
+import { findNode, type View } from '../../../lib/pacemaker/cib/region-view.ts';
+import type { StatusFacts } from '../../facts/facts.ts';
 import { findRemedyWithoutPrimary } from '../advice/no-primary.ts';
+import { adviseOnStep } from '../advice/wait.ts';
 import { isTemporaryConstraint } from '../configuration/constraints.ts';
+import { describeConfirmOff } from '../fencing/failed-fencing.ts';
 import { act, actWithLoss, type Problem, type Remedy } from '../finding.ts';
 import type { Region } from '../region.ts';
+import type { OngoingChange } from './ongoing-change.ts';
 import { predictReactionToResume } from './pause-end.ts';
 import { findMaintenanceObjection } from './pause-text.ts';
 import { findNodeProblems } from '../nodes/node-problems.ts';
-import { adviseOnChange } from '../advice/change-advice.ts';
-import { adviseOnOwnConstraint, adviseOnSilentServer } from '../advice/step-advice.ts';
+import { adviseOnOwnConstraint, adviseOnSilentServer, adviseOnOperation } from '../advice/step-advice.ts';
 import { findAwaitedRecovery } from '../nodes/recovery.ts';
 import { findStalePromotions } from './timeline-records.ts';
 import { formatAction } from '../../../meta/status/codes.ts';
+
+function adviseOnChange(view: View, facts: StatusFacts, { phase, node: name }: OngoingChange): Remedy | undefined {
+  const node = findNode(view, name);
+  const time = (key: string, step: string, otherwise: string): Remedy =>
+    adviseOnStep(facts, { key: `${key} ${name}`, step, limitSeconds: 90 }, otherwise);
+  if (phase === 'fencing') return time('fencing', `the fencing of ${name}`, describeConfirmOff(name));
+  if (phase === 'election' || node === undefined) return findRemedyWithoutPrimary(view, facts);
+  if (node.pendingOperation !== undefined) return adviseOnOperation(node, facts);
+  if (node.failing) return time('failure', `the reaction to the failure of ${name}`, `cfha cleanup ${name}`);
+  return phase === 'promotion'
+    ? time('promoted', `the first monitor of ${name}`, `cfha explain --on ${name}`)
+    : adviseOnSilentServer(name);
+}
 
 export function findChangeUnderWay(region: Region): readonly Problem[] {
   const { view, change } = region;

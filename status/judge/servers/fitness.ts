@@ -2,7 +2,7 @@
 import { getOwn } from '../../../lib/own-property.ts';
 import { serverTopic, type Defect, type ServerFitness } from '../../facts/topics/server.ts';
 import { act, type Problem, type Warning } from '../finding.ts';
-import { adviseSameRules } from './client-rules.ts';
+import { adviseSameRules } from './client-access.ts';
 import {
   compareWithPrimary,
   findPrimaryMember,

@@ -7,9 +7,8 @@ import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
 import type { Output } from '../../../lib/host/terminal.ts';
 import { followingRegionMessage } from '../../../node/follower/presence.ts';
 import { followerRecordFile } from '../../../node/follower/record.ts';
-import type { CheckedState } from './checked-state.ts';
 import { checkExitCodes, findWorstState, formatAllResults, formatCheckResult, judgeMeasurement } from './result.ts';
-import { services, type Service, type ServiceName } from './services.ts';
+import { services, type Service, type ServiceName, type CheckedState } from './services.ts';
 import { parseThreshold, type Limits } from './threshold.ts';
 import { readRegionState } from '../../read.ts';
 

@@ -4,11 +4,11 @@ import { lagLimits } from '../../../lib/postgres/lag-limits.ts';
 import { formatSize, megabyte } from '../../../lib/units/size.ts';
 import { unknownWriteCode } from '../../../meta/status/problems.ts';
 import { isUnknown } from '../../judge/finding.ts';
+import type { ReportedCondition, ReportedNode, StatusObject } from '../../report/status-object.ts';
 import { readCause } from '../../report/wording.ts';
-import type { CheckedState } from './checked-state.ts';
 import type { Figure } from './threshold.ts';
 import { isArchiveFailing } from '../../judge/servers/warnings.ts';
-import { countFailures } from '../../report/region-state.ts';
+import { countFailures, type RegionState } from '../../report/region-state.ts';
 import { isSynchronous } from '../node-table.ts';
 
 /**
@@ -21,6 +21,21 @@ export type Measurement = {
   /** The performance data. Only the first value is compared with the thresholds. */
   readonly figures: readonly Figure[];
 };
+
+type Status = RegionState['status'];
+type CheckedNode = ReportedNode & Pick<Status['nodes'][number], 'failures' | 'lag_seconds'>;
+
+/** What `cfha check` reads of a region, or of a pair of sites. */
+export type CheckedState = Readonly<{
+  /** A pair has no `fencing`. */
+  status: Pick<StatusObject, 'writable' | 'not_writable' | 'primary' | 'problems' | 'warnings' | 'discarded'> &
+    Pick<Status, 'write' | 'failover'> &
+    Partial<Pick<Status, 'fencing'>> &
+    Readonly<{ conditions: readonly ReportedCondition[]; nodes: readonly CheckedNode[] }>;
+  parameters: Pick<RegionState['parameters'], 'rep_mode' | 'synchronous_standbys'>;
+  own: Pick<RegionState['own'], 'server' | 'certificateExpiry'>;
+  now: Date;
+}>;
 
 /** One check of `cfha check`, such as `lag`: a service in the sense of Nagios. */
 export type Service = {

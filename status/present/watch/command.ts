@@ -2,8 +2,7 @@
 import { timeOfDayMs } from '../../../lib/host/clock.ts';
 import type { Screen } from '../../../lib/host/screen.ts';
 import type { StatusObject } from '../../report/status-object.ts';
-import { describeChanges } from './changes.ts';
-import { formatScreen, type WatchedRegion, type WatchEvent } from './screen.ts';
+import { formatScreen, type WatchedRegion, type WatchEvent, describeChanges } from './screen.ts';
 
 export type StatusAnswer = { readonly report: StatusObject } | { readonly problem: string; readonly slow?: boolean };
 

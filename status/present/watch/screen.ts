@@ -1,4 +1,5 @@
-// The screen of `cfha status --watch`, as lines for a terminal of any size. Pure.
+// The screen of `cfha status --watch`, as lines for a terminal of any size: the status, and what has changed. Pure.
+import { unknownWriteCode } from '../../../meta/status/problems.ts';
 import { formatBriefTodo, describeVerdict, type StatusObject } from '../../report/status-object.ts';
 import { formatAnswer, formatStatus } from '../status-text.ts';
 
@@ -94,4 +95,38 @@ function formatRegion(region: WatchedRegion, columns: number, nowMs: number): re
 
 function formatElapsedSeconds(sinceMs: number, nowMs: number): string {
   return `${Math.round((nowMs - sinceMs) / 1000)} s`;
+}
+
+/** Returns one message for each change; empty for the first report. */
+export function describeChanges(before: StatusObject | undefined, after: StatusObject): readonly string[] {
+  if (before === undefined) return [];
+  const known = listProblems(before);
+  const present = listProblems(after);
+  return [
+    ...describeWritability(before, after),
+    ...describeNewPhase(before, after),
+    ...present.filter((problem) => !known.includes(problem)).map((problem) => `problem: ${problem}`),
+    ...known.filter((problem) => !present.includes(problem)).map((problem) => `solved: ${problem}`),
+  ];
+}
+
+function describeWritability(before: StatusObject, after: StatusObject): readonly string[] {
+  const { writable, not_writable: reason, primary } = after;
+  const doubt = reason === unknownWriteCode ? 'it is unknown whether clients can write' : 'clients cannot write';
+  const message = writable ? 'clients can write again' : `${doubt} (${reason ?? 'unknown'})`;
+  return [
+    ...(before.writable === writable && (before.code === 4) === (after.code === 4) ? [] : [message]),
+    ...(primary === null || before.primary === primary ? [] : [`the primary is ${primary}`]),
+  ];
+}
+
+function describeNewPhase(before: StatusObject, { change }: StatusObject): readonly string[] {
+  return change === null || change.phase === before.change?.phase
+    ? []
+    : [`${change.phase} of ${change.node} has started`];
+}
+
+function listProblems({ problems, warnings }: StatusObject): readonly string[] {
+  const lasting = [...problems, ...warnings].filter(({ code }) => code !== 'CHANGE_UNDER_WAY');
+  return [...new Set(lasting.map(({ code, node }) => (node === null ? code : `${code}, ${node}`)))];
 }

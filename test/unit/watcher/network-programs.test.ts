@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals';
-import { findUnguardedAddresses } from '../../../status/judge/nodes/network-programs.ts';
-import { createProgramTest } from '../../../watcher/act/address/program-test.ts';
+import { findUnguardedAddresses } from '../../../status/judge/nodes/address-protection.ts';
+import { createProgramTest } from '../../../watcher/act/address/devices.ts';
 import type { MeasureContext } from '../../../watcher/measurer.ts';
 import { aRegion, aView } from '../roles/pretend-view.ts';
 

@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals';
 import { parseCib } from '../../../lib/pacemaker/cib/sections.ts';
-import { hasRecentFencing, listPowerOffProofQueries } from '../../../watcher/act/fencing/power-proof.ts';
+import { hasRecentFencing, listPowerOffProofQueries } from '../../../watcher/act/fencing/peer.ts';
 
 const formatPairs = (values: Readonly<Record<string, string>>): string =>
   Object.entries(values)

@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { timeOfDayMs } from '../../../lib/host/clock.ts';
 import { realPath } from '../../../lib/host/files/disk.ts';
 import { requireUser } from '../../../lib/host/identity.ts';
-import { isAddress } from '../../../lib/host/network/address.ts';
+import { isAddress, formatUrlHost } from '../../../lib/host/network/address.ts';
 import { OperationalError, type Exec } from '../../../lib/host/processes/exec.ts';
 import { listServerProcesses, sendSignal } from '../../../lib/host/processes/processes.ts';
 import { readMigrationThreshold } from '../../../lib/pacemaker/cib/values.ts';
@@ -15,8 +15,7 @@ import { readAgentParameters } from '../../../status/facts/agent-parameters.ts';
 import type { MeasureContext } from '../../measurer.ts';
 import { writeAttribute } from '../../../roles/change/programs.ts';
 import type { Row } from '../../../lib/postgres/client/session.ts';
-import { type Replication } from './cut-rules.ts';
-import { measureSilenceMs } from './silence.ts';
+import type { Replication } from './cut-rules.ts';
 import { listCurrentStandbys } from '../../../status/judge/cluster/storage-rules.ts';
 
 /** `ended` changes when a transaction that has written ends, and `confirmed` when a successor flushes WAL. */
@@ -57,6 +56,23 @@ export async function sampleServer(before: ServerSample, context: MeasureContext
     missingBytes: Math.min(...senders.map((row) => Number(readText(row, 'missing')))),
     dropInMs: Math.min(...(await Promise.all(senders.map((row) => measureTimeUntilDrop(row, context.exec))))),
   };
+}
+
+/**
+ * Returns the ms since the kernel has received data from this client; undefined if it shows no such connection.
+ * pg_stat_replication.reply_time cannot tell, because the standby's clock sets it.
+ */
+export async function measureSilenceMs(
+  client: { readonly address: string; readonly port: number },
+  exec: Exec,
+): Promise<number | undefined> {
+  const peer = `${formatUrlHost(client.address)}:${client.port}`;
+  const { code, stdout } = await exec({
+    argv: ['ss', '--no-header', '--tcp', '--info', '--numeric', 'dst', peer],
+    timeoutMs: 1000,
+  });
+  // ss leaves out a value of 0.
+  return code === 0 && stdout.trim() !== '' ? Number(/\blastrcv:(\d+)/.exec(stdout)?.[1] ?? 0) : undefined;
 }
 
 /** A silence that cannot be measured may be nearly over. */

@@ -17,6 +17,8 @@ import { parseJson } from '../../../lib/json.ts';
 import { watcherName } from '../../../meta/watcher.ts';
 import { runProgram } from '../../../roles/change/programs.ts';
 import { transientUnitArgv } from '../../../lib/host/processes/systemd.ts';
+import { networkProgramsTopic } from '../../../status/facts/topics/network.ts';
+import type { Actor } from '../../actor.ts';
 
 /** `addresses`: those that this node has in the network. */
 export type Device = { readonly name: string; readonly network: string; readonly addresses: readonly string[] };
@@ -144,4 +146,24 @@ export function announceAddress(address: string, { name, network }: Device, exec
           'not_used',
         ];
   return runNetworkProgram(argv, exec);
+}
+
+const retryMs = 60_000;
+
+/**
+ * Tries `runNetworkProgram`, so that the status shows an obstacle before a cut or a copy needs it. One success is enough
+ * for the life of the watcher. A failure is tried again only each minute, because each try is logged.
+ */
+export function createProgramTest(readClockMs: () => number): Actor {
+  let last: Readonly<{ untilMs: number; outcome: Promise<void> }> | undefined;
+  const act: Actor['act'] = async ({ exec }) => {
+    if (last === undefined || readClockMs() >= last.untilMs)
+      last = {
+        untilMs: readClockMs() + retryMs,
+        outcome: runNetworkProgram(['ip', '-batch', '-'], exec, 'link show dev lo\n'),
+      };
+    await last.outcome;
+    last = { ...last, untilMs: Infinity };
+  };
+  return { topic: networkProgramsTopic, intervalMs: 600_000, limitMs: 30_000, act };
 }

@@ -1,20 +1,28 @@
 // The watcher's task that keeps the reset of connections configured, and publishes its failures. The reset itself waits
 // for no interval.
 import { monotonicMs, timeOfDayMs } from '../../../lib/host/clock.ts';
+import { isSameAddress, normalizeAddress } from '../../../lib/host/network/address.ts';
 import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
+import { children } from '../../../lib/pacemaker/cib/element.ts';
+import { isResourceRunning } from '../../../lib/pacemaker/cib/operations.ts';
 import { buildRegionView, findNode } from '../../../lib/pacemaker/cib/region-view.ts';
 import { parseCibadminOutput } from '../../../lib/pacemaker/cib/sections.ts';
+import type { CorosyncConf } from '../../../lib/pacemaker/corosync/conf.ts';
+import { createMembersReader } from '../../../lib/pacemaker/corosync/members.ts';
 import { watcherStateDirectory } from '../../../meta/watcher.ts';
 import { queryCib } from '../../../status/collect/cib-query.ts';
 import { readMeasurements } from '../../../status/collect/measurements.ts';
+import { readAgentParameters } from '../../../status/facts/agent-parameters.ts';
 import { readTopic } from '../../../status/facts/topic.ts';
 import { connectionResetTopic, type ConnectionReset } from '../../../status/facts/topics/connection-reset.ts';
 import type { Actor } from '../../actor.ts';
 import type { MeasureContext } from '../../measurer.ts';
+import { listRegionAddresses, type Region } from '../address/addresses.ts';
 import { runNetworkProgram } from '../address/devices.ts';
 import { isTurnedOff } from '../../../meta/automatic/turn-off.ts';
-import { createSettingsReader, belongsHere, listEndpoints } from './cluster.ts';
+import type { ChannelSettings } from './channel.ts';
 import { createFailures } from './failures.ts';
+import type { Endpoint } from './ledger.ts';
 import { startConnectionService } from './service.ts';
 import { locatePython } from './tickle.ts';
 
@@ -28,6 +36,42 @@ async function selectListening(names: readonly string[], { view, exec }: Measure
   if (online.length === 0) return [];
   const measurements = await readMeasurements(exec);
   return online.filter((one) => 'value' in readTopic(measurements, one, connectionResetTopic)).map(({ name }) => name);
+}
+
+function listEndpoints(region: Region): readonly Endpoint[] {
+  const port = readAgentParameters(region.view).pgport;
+  return listRegionAddresses(region).map(({ address }) => ({ address: normalizeAddress(address), port }));
+}
+
+/**
+ * True if Pacemaker runs the address on this member alone. An address that runs on none belongs to the node that is
+ * promoted.
+ */
+export function belongsHere(region: Region, address: string): boolean {
+  const vip = listRegionAddresses(region).find((one) => isSameAddress(one.address, address));
+  const holders = children(region.cib.status, 'node_state')
+    .filter((state) => vip !== undefined && isResourceRunning(state, vip.id))
+    .map(({ attributes }) => findNode(region.view, attributes['uname'] ?? ''))
+    .filter((one) => one?.online === true);
+  const own = findNode(region.view, region.node);
+  if (own === undefined || holders.some((one) => one !== own)) return false;
+  return holders.length > 0 || own.role === 'Promoted' || own.pendingOperation === 'promote';
+}
+
+/**
+ * Firewalls admit 5404 to 5412 for Corosync. The links of knet begin at 5405, and the older transports also use the
+ * port below.
+ */
+export function selectPort({ lacksKnet, links = {} }: CorosyncConf): number {
+  return lacksKnet === true || Object.values(links).some((link) => link?.['mcastport'] === '5404') ? 5412 : 5404;
+}
+
+function createSettingsReader(node: string): () => ChannelSettings {
+  const readMembers = createMembersReader(node);
+  return () => {
+    const { conf, ...members } = readMembers();
+    return { ...members, port: selectPort(conf) };
+  };
 }
 
 function start({ log, signal, node, view: { resource } }: MeasureContext): Actor<ConnectionReset>['act'] {

@@ -19,8 +19,7 @@ import { readTopic } from '../../../status/facts/topic.ts';
 import { findLocalTarget, queryRows } from '../../../status/collect/server/service-access.ts';
 import type { WatcherContext } from '../../region.ts';
 import { writeAttribute } from '../../../roles/change/programs.ts';
-import { chooseReadersNode, isChosen } from './readers-choice.ts';
-import { addLagSample, emptyLagMemory, type LagSample } from './readers-lag.ts';
+import { addLagSample, emptyLagMemory, type LagSample, chooseReadersNode, isChosen } from './readers-rules.ts';
 
 const statements = [
   'select pg_current_wal_flush_lsn()::text as flushed',

@@ -24,7 +24,7 @@ const printed: readonly Output[] = [
   { name: 'status --host', paths: ['status/present/remote/fleet.ts'] },
   { name: 'explain', paths: ['explain/command.ts'] },
   { name: 'explain CODE', paths: ['explain/documented-message.ts'] },
-  { name: 'history --changes', paths: ['history/change-report.ts'] },
+  { name: 'history --changes', paths: ['history/report.ts'] },
   { name: 'history', paths: ['history/report.ts'] },
   { name: 'diagnose', paths: ['diagnose/command.ts'] },
   { name: 'report', paths: ['report/answers.ts'], at: /^json: (?!z\.)/ },

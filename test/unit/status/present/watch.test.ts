@@ -1,6 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { describeChanges } from '../../../../status/present/watch/changes.ts';
-import { formatScreen, type WatchedRegion } from '../../../../status/present/watch/screen.ts';
+import { formatScreen, type WatchedRegion, describeChanges } from '../../../../status/present/watch/screen.ts';
 import type { StatusObject } from '../../../../status/report/status-object.ts';
 
 const node = { online: true, answers: true, in_standby: false, failures: 0, lag_bytes: null };

@@ -4,7 +4,7 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from '@jest/globals';
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
-import { measureSilenceMs } from '../../../../watcher/act/address/silence.ts';
+import { measureSilenceMs } from '../../../../watcher/act/address/cut-server.ts';
 import { needing } from '../../skipping.ts';
 
 needing(

@@ -1,9 +1,9 @@
 import { describe, expect, it } from '@jest/globals';
 import { parseCorosyncConf } from '../../../../lib/pacemaker/corosync/conf.ts';
-import { findResetWarnings } from '../../../../status/judge/nodes/connection-reset.ts';
-import { selectPort } from '../../../../watcher/act/connections/cluster.ts';
+import { findResetWarnings } from '../../../../status/judge/nodes/address-protection.ts';
 import { createLedger, type Client } from '../../../../watcher/act/connections/ledger.ts';
 import { resetConnections } from '../../../../watcher/act/connections/reset.ts';
+import { selectPort } from '../../../../watcher/act/connections/task.ts';
 import { createArrivalTest, parseClients } from '../../../../watcher/act/connections/tcp-table.ts';
 import { aRegion, aView } from '../../roles/pretend-view.ts';
 

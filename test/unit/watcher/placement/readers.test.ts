@@ -1,7 +1,6 @@
 import { expect, it } from '@jest/globals';
 import type { NodeView } from '../../../../lib/pacemaker/cib/region-view.ts';
-import { chooseReadersNode } from '../../../../watcher/act/placement/readers-choice.ts';
-import { addLagSample, emptyLagMemory } from '../../../../watcher/act/placement/readers-lag.ts';
+import { addLagSample, emptyLagMemory, chooseReadersNode } from '../../../../watcher/act/placement/readers-rules.ts';
 import { describeReaders, findReadersWarnings } from '../../../../status/judge/cluster/placement.ts';
 import { aView, primary, standby } from '../../roles/pretend-view.ts';
 

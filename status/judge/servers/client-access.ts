@@ -1,9 +1,12 @@
-// Finds a primary whose pg_hba.conf lacks rules for clients that a standby has. The test commit uses another login, and
-// succeeds. Pure.
+// Whether clients can verify the primary, and its pg_hba.conf has their rules. The test commit uses another login, and
+// succeeds either way. Pure.
 import { serverTopic } from '../../facts/topics/server.ts';
 import { act, type Problem, type Remedy, type Warning } from '../finding.ts';
 import { doubtWriting } from './commit.ts';
 import { findPrimaryMember, readValue, type Servers } from './members.ts';
+import type { OwnServerFacts } from './own-server.ts';
+import { listLoginFailures } from './reach.ts';
+import { getRemedies } from './remedies.ts';
 
 /** Returns the remedy for two nodes whose rules for clients differ. */
 export function adviseSameRules(primary: string, standby: string): Remedy {
@@ -30,4 +33,32 @@ export function doubtClientAccess(servers: Servers): readonly Problem[] {
   const [missing] = findRulesMissingOnPrimary(servers);
   const hasNoRule = readValue(servers, findPrimaryMember(servers), serverTopic)?.rules.length === 0;
   return missing !== undefined && hasNoRule ? [doubtWriting(missing.says, missing.todo)] : [];
+}
+
+/** Where the standbys verify the primary, the clients are taken to do so too. */
+export function findUnverifiablePrimary(
+  servers: Servers & Pick<OwnServerFacts, 'verifiesCertificates'>,
+): readonly Problem[] {
+  const primary = findPrimaryMember(servers);
+  const expiryMs = readValue(servers, primary, serverTopic)?.certificateExpiryMs ?? Infinity;
+  if (primary !== undefined && servers.verifiesCertificates && expiryMs < servers.now.getTime()) {
+    const says = `the TLS certificate of ${primary.name}, or its CA, has expired, so new clients cannot verify it`;
+    return [
+      {
+        code: 'CERTIFICATE_EXPIRES',
+        node: primary.name,
+        answer: 'no',
+        says,
+        todo: getRemedies(servers).renewCertificate,
+      },
+    ];
+  }
+  return listLoginFailures(servers)
+    .filter(({ at }) => at === 'handshake')
+    .map((one) =>
+      doubtWriting(
+        `${one.standby} cannot verify the certificate of ${one.primary}: ${one.message}`,
+        getRemedies(servers).installCertificate,
+      ),
+    );
 }

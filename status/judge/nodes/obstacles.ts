@@ -1,6 +1,7 @@
-// Reports the nodes whose server gives the agent no session. A monitor records the cause in the attribute `obstacle`,
-// and a failed start in its exit reason. Pure.
+// Reports what keeps an agent from promoting its server or from logging in. A monitor records that in the attribute
+// `obstacle`, as `KIND: cause`, and a failed start in its exit reason. Pure.
 import { quoted } from '../../../lib/host/processes/shell.ts';
+import { getOwn } from '../../../lib/own-property.ts';
 import {
   getAttribute,
   type FailoverObjection,
@@ -81,5 +82,34 @@ function describeLogin(view: View, { name }: NodeView): Login {
     role: quoteIdentifier(user === '' ? pgdba : user),
     database: quoteIdentifier(/^template[01]$/.test(pgdb) ? 'postgres' : pgdb),
     reload: `runuser --pty -u ${pgdba} -- ${quoted(pgctl)} reload -D ${quoted(pgdata)}`,
+  };
+}
+
+const obstacleRemedies: Readonly<Record<string, (node: string) => string>> = {
+  REPLAY_PAUSED: (node) => `on ${node}: select pg_wal_replay_resume()`,
+  LIMITS_BELOW: (node) =>
+    `cfha standby ${node}, then cfha unstandby ${node}: it then starts with the primary's settings. Do not resume replay: that stops the server`,
+  SETTING_OUTRANKS: (node) =>
+    `remove the setting there; or restart with cfha standby ${node}, then cfha unstandby ${node}: the agent's start overrides it`,
+};
+
+/**
+ * Returns why the standby cannot be promoted, and the remedy; undefined if it can, or if the node is not a running
+ * standby.
+ */
+export function readPromotionObstacle(view: View, node: NodeView): Problem | undefined {
+  return node.role === 'Unpromoted' ? (findLockout(view, node) ?? readReplayObstacle(view, node)) : undefined;
+}
+
+function readReplayObstacle(view: View, node: NodeView): Problem | undefined {
+  const [, code = '', why = ''] = /^([A-Z_]+): ([^]*)$/.exec(getAttribute(view, node, 'obstacle') ?? '') ?? [];
+  if (code === '') return undefined;
+  const todo = getOwn(obstacleRemedies, code) ?? ((name: string) => `cfha explain --on ${name}`);
+  return {
+    code: 'STANDBY_HINDERED',
+    node: node.name,
+    answer: 'no',
+    says: `${node.name}: ${why}`,
+    todo: act(todo(node.name)),
   };
 }

@@ -1,9 +1,11 @@
-// Whether the clients that wait would be told of a failover. Pure.
+// Whether each watcher can protect the virtual IP, and would tell the clients that wait of a failover. Pure.
 import { getOwn } from '../../../lib/own-property.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
+import { formatAction } from '../../../meta/status/codes.ts';
 import { watcherName } from '../../../meta/watcher.ts';
 import { readEntries } from '../../facts/topic.ts';
 import { connectionResetTopic as topic } from '../../facts/topics/connection-reset.ts';
+import { networkProgramsTopic } from '../../facts/topics/network.ts';
 import { act, type Warning } from '../finding.ts';
 import { readValue, type Servers } from '../servers/members.ts';
 
@@ -25,5 +27,18 @@ export function findResetWarnings(servers: Servers): readonly Warning[] {
     if (value === undefined) return [];
     const todo = act(`open ${value.port}/udp between the nodes`);
     return value.silent.filter(isListening).map((peer) => warn(`the watcher of ${peer} does not answer ${node}`, todo));
+  });
+}
+
+export function findUnguardedAddresses({ members, measurements }: Servers): readonly Warning[] {
+  return members.flatMap((member) => {
+    const failure = getOwn(readEntries(measurements, member), networkProgramsTopic.name)?.failure;
+    if (failure === undefined) return [];
+    return {
+      code: 'ADDRESS_UNGUARDED',
+      node: member.name,
+      says: `the watcher of ${member.name} cannot run ip, so neither a lost clients’ network nor a second copy of the virtual IP would be handled: ${failure}`,
+      todo: act(formatAction('ADDRESS_UNGUARDED'), member.name),
+    };
   });
 }
