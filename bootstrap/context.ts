@@ -1,7 +1,6 @@
 // The input from which bootstrap derives the desired states (goals) of a region. The input has the region file, paths,
 // passwords, and the files that must be on the nodes.
 import { randomBytes } from 'node:crypto';
-import { hashText, type FileDestination } from '../lib/host/files/transfer.ts';
 import { formatNewAccessFile } from '../region/access/region-rules.ts';
 import { listArchiveConfigFiles } from './backup/archive/files.ts';
 import { buildAliasScript, buildLauncherScript } from '../meta/launcher.ts';
@@ -9,22 +8,19 @@ import type { Dialect } from '../lib/pacemaker/dialect.ts';
 import { listFenceSecretFiles } from '../region/inventory/fence-secrets.ts';
 import { listFenceDevices } from '../region/inventory/fence-devices.ts';
 import type { NodeLayout } from '../region/inventory/node-layout.ts';
-import { formatFirewallScript, formatFirewallUnit, listFirewallReaderInputs } from './network/firewall.ts';
+import { buildWantedFile, type WantedFile } from './engine/wanted-file.ts';
+import { listFirewallFiles } from './network/firewall.ts';
 import {
   accessFilePath,
   agentAliasPath,
   agentPath,
   executablePath,
-  firewallScriptPath,
-  firewallUnitPath,
   settingsFilePath,
 } from '../region/inventory/paths.ts';
-import { listRouteFiles } from './network/routes.ts';
 import type { Passwords } from '../region/file/passwords.ts';
 import { listRolePasswords, type WantedRole } from './database/roles.ts';
 import { createVerifier } from '../lib/postgres/sql/password-verifier.ts';
-import type { ReaderInput } from '../lib/host/system-files/readers.ts';
-import { listLogrotateFiles, formatServerSettings } from './server/server-settings.ts';
+import { formatServerSettings } from './server/server-settings.ts';
 import { listTlsFiles } from './server/tls.ts';
 import type { Certificates } from '../region/certificates/certificate.ts';
 import { usesTls, type RegionSpec } from '../region/file/schema.ts';
@@ -32,16 +28,6 @@ import { listMonitoringFiles } from './services/monitoring.ts';
 import { listFeedServiceFiles } from './services/feed-service.ts';
 import { listJobFiles, listPoolerFiles, listWatcherFiles } from './services/jobs.ts';
 import { formatPassfileLine } from '../lib/postgres/client/passfile.ts';
-
-/** A file that bootstrap must put on a node: path, owner, mode and content. */
-export type WantedFile = FileDestination & {
-  readonly content: string;
-  readonly sha256: string;
-  readonly description: string;
-  readonly folderMode?: string;
-  /** For a script: what it passes to other programs. */
-  readonly readerInputs?: readonly ReaderInput[];
-};
 
 /** The cfha executable that bootstrap copies to the nodes. `path` is on the host that runs cfha. */
 export type CfhaExecutable = { readonly path: string; readonly bytes: number; readonly sha256: string };
@@ -79,10 +65,6 @@ export type RegionContext = {
   readonly certificateFiles: Readonly<Record<string, readonly WantedFile[] | undefined>>;
   /** The firewall script and its systemd unit; none without `firewall` in the region file. */
   readonly firewallFiles: readonly WantedFile[];
-  /** The script and the systemd unit that add static routes, by the name of the node. */
-  readonly routeFiles: Readonly<Record<string, readonly WantedFile[] | undefined>>;
-  /** The logrotate configuration for PostgreSQL's log; none if PostgreSQL rotates the log itself. */
-  readonly logFiles: readonly WantedFile[];
   /**
    * The files that bootstrap writes into the data directory of every node. The only one is cfha.conf, with the region's
    * PostgreSQL settings.
@@ -144,10 +126,10 @@ export function buildRegionContext({ certificates = {}, ...given }: RegionContex
     agentFiles: [
       { path: agentPath, content: buildLauncherScript(executablePath), description: 'the resource agent' },
       { path: agentAliasPath, content: buildAliasScript(agentPath), description: 'the agent’s alias' },
-    ].map((file) => withSizeAndHash({ ...file, mode: '0755', owner: 'root' })),
+    ].map((file) => buildWantedFile({ ...file, mode: '0755' })),
     secretFiles: [
-      ...listFenceDevices(spec).flatMap((device) => listFenceSecretFiles(device, passwords).map(withSizeAndHash)),
-      withSizeAndHash({
+      ...listFenceDevices(spec).flatMap((device) => listFenceSecretFiles(device, passwords).map(buildWantedFile)),
+      buildWantedFile({
         path: layout.passfile,
         mode: '0600',
         owner: 'postgres',
@@ -157,19 +139,17 @@ export function buildRegionContext({ certificates = {}, ...given }: RegionContex
       }),
     ],
     certificateFiles: listCertificateFiles(given, certificates),
-    archiveFiles: listArchiveConfigFiles(spec, layout).map(withSizeAndHash),
-    monitoringFiles: listMonitoringFiles(spec, given.executable.sha256).map(withSizeAndHash),
+    archiveFiles: listArchiveConfigFiles(spec, layout).map(buildWantedFile),
+    monitoringFiles: listMonitoringFiles(spec, given.executable.sha256),
     jobFiles: [
       ...listJobFiles(spec, layout, given.executable.sha256),
       ...listWatcherFiles(spec, given.executable.sha256),
       ...listFeedServiceFiles(spec, passwords.feed, given.executable.sha256),
       ...listPoolerFiles(spec, passwords.poolers),
-    ].map(withSizeAndHash),
+    ],
     firewallFiles: listFirewallFiles(spec),
-    routeFiles: Object.fromEntries(spec.nodes.map((node) => [node.name, listRouteFiles(node).map(withSizeAndHash)])),
-    logFiles: listLogrotateFiles(spec, layout).map(withSizeAndHash),
     serverFiles: [
-      withSizeAndHash({
+      buildWantedFile({
         path: settingsFilePath(layout),
         mode: '0600',
         owner: 'postgres',
@@ -177,7 +157,7 @@ export function buildRegionContext({ certificates = {}, ...given }: RegionContex
         description: 'the server’s settings',
       }),
     ],
-    accessFile: withSizeAndHash({
+    accessFile: buildWantedFile({
       path: accessFilePath(layout),
       mode: '0600',
       owner: 'postgres',
@@ -193,33 +173,5 @@ export function listCertificateFiles(
   certificates: Certificates,
 ): RegionContext['certificateFiles'] {
   if (!usesTls(spec)) return {};
-  return Object.fromEntries(
-    spec.nodes.map((node) => [node.name, listTlsFiles(node, layout, certificates).map(withSizeAndHash)]),
-  );
-}
-
-function listFirewallFiles(spec: RegionSpec): WantedFile[] {
-  const program = spec.firewall?.program;
-  if (program === undefined) return [];
-  return [
-    withSizeAndHash({
-      path: firewallScriptPath,
-      mode: '0700',
-      owner: 'root',
-      content: formatFirewallScript(spec, program),
-      readerInputs: listFirewallReaderInputs(spec, program),
-      description: 'the firewall’s rules',
-    }),
-    withSizeAndHash({
-      path: firewallUnitPath,
-      mode: '0644',
-      owner: 'root',
-      content: formatFirewallUnit(program),
-      description: 'the systemd unit of the firewall’s rules',
-    }),
-  ];
-}
-
-export function withSizeAndHash(file: Omit<WantedFile, 'sha256' | 'bytes'>): WantedFile {
-  return { ...file, bytes: Buffer.byteLength(file.content), sha256: hashText(file.content) };
+  return Object.fromEntries(spec.nodes.map((node) => [node.name, listTlsFiles(node, layout, certificates)]));
 }

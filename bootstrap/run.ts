@@ -1,7 +1,9 @@
 // The steps of `cfha bootstrap` and `cfha apply`: read the region file, read the nodes' installed software, and run the
 // preflight checks. Then print the plan, or bring the nodes into each desired state (goal).
 import { connectHosts, selectConnectionMode, type Connections } from '../lib/host/connections.ts';
+import { findPrimary } from './cluster/health-goals.ts';
 import { openRunLog } from './engine/run-log.ts';
+import { findRemovalProblems } from './nodes/change.ts';
 import { adaptStepsToMove, findMoveProblems, findMoveStage } from './source/cutover/run.ts';
 import { runPreflightAndGoals, type RunSteps } from './engine/goal-run.ts';
 import type { BootstrapRequest, BootstrapRunContext } from './request.ts';
@@ -36,7 +38,6 @@ import { listGoals } from './plan.ts';
 import { isRegionBuilt, listRegionFindings, type PreflightInput } from './preflight/preflight.ts';
 import { recordComparisons } from './fencing/comparison.ts';
 import { endWithFenceTest, isFenceTestDue, listFenceTestFindings } from './fencing/fence-test.ts';
-import { findPrimary } from './cluster/health/goals.ts';
 import { settleMissingKeys, type SettledFile } from './missing-keys.ts';
 import { parseRegionFile, type RegionFile } from '../region/file/region-file.ts';
 import type { RegionSpec } from '../region/file/schema.ts';
@@ -47,7 +48,6 @@ import { timeOfDayMs } from '../lib/host/clock.ts';
 import { checkInstalledExecutables } from './hosts/executable/installed-executable.ts';
 import { classifyFindings, reportFailedPreflight } from './preflight/classified-findings.ts';
 import { listUnloggedLosses } from './preflight/unlogged.ts';
-import { findRemovalProblems } from './nodes/removal-option.ts';
 import { readFormerRoles } from './engine/applied/former-roles.ts';
 import { rehearseCutover } from './source/rehearsal/run.ts';
 

@@ -229,7 +229,7 @@ export function writeRegionFile(text: string, { output }: Pick<InitOptions, 'out
   try {
     createPrivateFile(output, text);
   } catch (error) {
-    err(`cfha: ${output} cannot be written: ${error instanceof Error ? error.message : String(error)}\n`);
+    err(`cfha: ${output} cannot be written: ${formatErrorMessage(error)}\n`);
     return 2;
   }
   out(`Wrote ${output}\n`);

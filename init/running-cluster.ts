@@ -1,11 +1,11 @@
 // Derives a region file from a running cluster, for `cfha init --from-cluster`.
+import { readPreference } from '../lib/pacemaker/placement/preference.ts';
 import { trustsCfhaCa } from '../region/file/safe-defaults.ts';
 import { findRegionVips } from '../lib/pacemaker/layout/region-vips.ts';
 import { readEffectiveMeta } from '../lib/pacemaker/layout/resources.ts';
-import { derivePreferenceKey, deriveReadersKey } from './placement-keys.ts';
 import { isReadersVip } from '../lib/pacemaker/placement/readers-vip.ts';
 import { getOwn } from '../lib/own-property.ts';
-import { listNamedResources, type NamedResource } from '../lib/pacemaker/cib/configuration.ts';
+import { listNamedResources, type NamedResource, type Configuration } from '../lib/pacemaker/cib/configuration.ts';
 import { parseReaders } from '../lib/pacemaker/node-roles.ts';
 import { parameters } from '../meta/parameters.ts';
 import { parseScore, parseDurationSeconds } from '../lib/pacemaker/cib/values.ts';
@@ -15,9 +15,14 @@ import {
   operationsWithTimeoutKey,
 } from '../region/file/schema/agent.ts';
 import { deriveFailoverKeys } from '../region/inventory/corosync-timeouts.ts';
-import { deriveVipKeys } from './running-addresses.ts';
+import {
+  deriveVipKeys,
+  deriveReadersKey,
+  deriveNodeKeys,
+  deriveQuorumKey,
+  listQuorumNotes,
+} from './running-addresses.ts';
 import { deriveFencingKeys, listFencingNotes } from './running-fencing.ts';
-import { deriveNodeKeys, deriveQuorumKey, listQuorumNotes } from './running-corosync.ts';
 import { findCibPasswords, replicationPasswordFile, type PasswordFile } from './present-passwords.ts';
 import { listSettingNotes, selectSettingsToPreserve } from './present-settings.ts';
 import type { RunningCluster } from '../region/cluster-facts.ts';
@@ -156,6 +161,11 @@ function listDatabaseNotes([first, ...others]: readonly Database[]): string[] {
         ]),
     ...(others.length === 0 ? [] : [`Other databases stay as they are: ${others.map(({ name }) => name).join(', ')}.`]),
   ];
+}
+
+export function derivePreferenceKey({ clones }: Configuration, clone = ''): object {
+  const preference = readPreference(getOwn(clones, clone)?.meta ?? {});
+  return preference === undefined ? {} : { preferred_primary: preference };
 }
 
 function deriveTurnOffKey(database: NamedResource): object {

@@ -5,26 +5,25 @@ import { buildGoalCall } from '../../lib/host/node-calls/call.ts';
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
-import { emptyConfiguration } from '../../lib/pacemaker/cib/configuration.ts';
 import { setAgentInFileArgv } from '../../lib/pacemaker/cib/migration.ts';
 import * as pcs from '../../lib/pacemaker/pcs.ts';
 import { parseConninfoOrEmpty } from '../../lib/postgres/client/conninfo.ts';
 import { formatPassfileLine } from '../../lib/postgres/client/passfile.ts';
-import { includeSettingsCall } from '../../node/data/settings-files.ts';
 import { attributes } from '../../meta/attributes.ts';
+import { getDesiredConfiguration } from '../cluster/cib/goals.ts';
 import type { RegionContext } from '../context.ts';
+import { listNodeNames, writeFileCommand } from '../engine/requirements.ts';
+import { reloadCommand, includeSettingsCommand } from '../server/commands.ts';
 import { checkReleaseCall, prependPasswordCall } from './calls.ts';
-import { buildSettingsEdit, serviceUser } from '../server/data-directory.ts';
+import { serviceUser } from '../server/data-directory.ts';
 import { adoptionFiles, adoptionFolder, executablePath } from '../../region/inventory/paths.ts';
 import { findReplicationAddress } from '../../region/inventory/virtual-ips.ts';
-import { findClusterFacts, findClusterHost, getHostFacts, type Facts } from '../look/facts.ts';
+import { getHostFacts, findPostgresResource, getConfiguration, type Facts } from '../look/facts.ts';
 import { findAdoptionDifferences, listEditCommands } from '../cluster/cib/configuration-differences.ts';
-import { buildDesiredConfiguration, postgresAgent } from '../cluster/cib/desired-configuration.ts';
+import { postgresAgent } from '../cluster/cib/desired-configuration.ts';
 import type { CibDifference } from '../cluster/cib/difference.ts';
 import type { Command, Goal } from '../engine/goal.ts';
 import { buildDatabasesPresentGoal } from '../database/databases-goal.ts';
-import { listProblemsOnNodes, listNodeNames, writeFileCommand } from '../hosts/goals.ts';
-import { reloadCommand } from '../database/standby-goals.ts';
 import { isOwnAgent, ownAgent } from '../../meta/agent-names.ts';
 import { testNewFilesCommand } from '../server/host-access.ts';
 
@@ -35,13 +34,8 @@ import { testNewFilesCommand } from '../server/host-access.ts';
  */
 export function buildRolesAdoptedGoals(context: RegionContext): Goal[] {
   if (context.adoption !== 'adopt') return [];
-  return [
-    {
-      ...buildDatabasesPresentGoal(context),
-      id: 'adopt/roles',
-      title: 'the roles of the region file can log in by SCRAM',
-    },
-  ];
+  const title = 'the roles of the region file can log in by SCRAM';
+  return [{ ...buildDatabasesPresentGoal(context), id: 'adopt/roles', title }];
 }
 
 /**
@@ -52,32 +46,22 @@ export function buildRolesAdoptedGoals(context: RegionContext): Goal[] {
 export function buildDataAdoptedGoals(context: RegionContext): Goal[] {
   if (context.adoption !== 'adopt') return [];
   const { layout, serverFiles } = context;
-  const all = listNodeNames(context);
-  const isUnmarked = (facts: Facts, name: string) => getHostFacts(facts, name).data.state === 'foreign';
+  const listUnmarked = (facts: Facts) =>
+    listNodeNames(context).filter((name) => getHostFacts(facts, name).data.state === 'foreign');
   return [
     {
       id: 'adopt/data',
       title: `PostgreSQL reads cfha.conf in ${layout.data}`,
-      lacks: (facts) =>
-        listProblemsOnNodes(all, facts, (_, name) =>
-          isUnmarked(facts, name) ? [`${layout.data} has no cfha.conf`] : [],
-        ),
-      commands: (facts) => {
-        const open = all.filter((name) => isUnmarked(facts, name));
-        return [
-          ...open.map((name) => testNewFilesCommand(context, name, getHostFacts(facts, name))),
-          ...open.flatMap((name) => [
-            ...listDefaultPassfileCommands(context, facts, name),
-            {
-              on: name,
-              summary: 'include cfha.conf in postgresql.conf',
-              ...buildSettingsEdit(includeSettingsCall, { data: layout.data }),
-            },
-            ...serverFiles.map((file) => writeFileCommand(name, file)),
-            reloadCommand(context, name),
-          ]),
-        ];
-      },
+      lacks: (facts) => listUnmarked(facts).map((name) => `${name}: ${layout.data} has no cfha.conf`),
+      commands: (facts) => [
+        ...listUnmarked(facts).map((on) => testNewFilesCommand(context, on, getHostFacts(facts, on))),
+        ...listUnmarked(facts).flatMap((on) => [
+          ...listDefaultPassfileCommands(context, facts, on),
+          includeSettingsCommand(on, layout.data),
+          ...serverFiles.map((file) => writeFileCommand(on, file)),
+          reloadCommand(context, on),
+        ]),
+      ],
     },
   ];
 }
@@ -88,7 +72,7 @@ export function buildDataAdoptedGoals(context: RegionContext): Goal[] {
  * each connection.
  */
 function listDefaultPassfileCommands({ spec, passwords }: RegionContext, facts: Facts, on: string): Command[] {
-  const found = getOwn(findClusterFacts(facts)?.configuration.resources, spec.cluster.resources.postgresql);
+  const found = findPostgresResource(spec, facts);
   const options = parseConninfoOrEmpty(found?.attributes['primary_conninfo_opt']);
   if ('password' in options || 'passfile' in options) return [];
   const { port, replication } = spec.postgres;
@@ -104,12 +88,15 @@ function listDefaultPassfileCommands({ spec, passwords }: RegionContext, facts: 
 }
 
 const findCurrentAgent = ({ spec }: RegionContext, facts: Facts): string | undefined =>
-  getOwn(findClusterFacts(facts)?.configuration.resources, spec.cluster.resources.postgresql)?.agent;
+  findPostgresResource(spec, facts)?.agent;
 
 /** Returns the CIB differences that `cfha adopt` corrects in the same step in which it replaces the resource agent. */
-function findDifferencesFixedByAdoption({ spec, layout }: RegionContext, facts: Facts): CibDifference[] {
-  const found = findClusterFacts(facts)?.configuration ?? emptyConfiguration;
-  return findAdoptionDifferences(buildDesiredConfiguration(spec, layout, findClusterHost(facts)?.corosync), found);
+function findDifferencesFixedByAdoption(context: RegionContext, facts: Facts): CibDifference[] {
+  return findAdoptionDifferences(getDesiredConfiguration(context, facts), getConfiguration(facts));
+}
+
+function migrateArgv(resource: string, ...options: readonly string[]): Argv {
+  return [executablePath, 'migrate', resource, ...options, '--yes', '--configuration', adoptionFolder];
 }
 
 /**
@@ -143,14 +130,7 @@ export function buildAgentAdoptedGoals(context: RegionContext): Goal[] {
           findDifferencesFixedByAdoption(context, facts),
           pcs.createCibEditor(adoptionFiles.adopted, dialect),
         ).map((argv) => run(`change the copy: ${argv.slice(3, 6).join(' ')}`, argv)),
-        run('push the changes to the cluster in maintenance mode', [
-          executablePath,
-          'migrate',
-          postgresql,
-          '--yes',
-          '--configuration',
-          adoptionFolder,
-        ]),
+        run('push the changes to the cluster in maintenance mode', migrateArgv(postgresql)),
       ],
       withinSeconds: 60,
     },
@@ -176,15 +156,7 @@ export function buildAgentReleasedGoal(context: RegionContext): Goal {
       summary: 'check that the former configuration can be restored',
       ...buildGoalCall(checkReleaseCall, {}),
     },
-    run('push the former configuration in maintenance mode', [
-      executablePath,
-      'migrate',
-      postgresql,
-      '--back',
-      '--yes',
-      '--configuration',
-      adoptionFolder,
-    ]),
+    run('push the former configuration in maintenance mode', migrateArgv(postgresql, '--back')),
   ];
   const isAdopted = (facts: Facts) => isOwnAgent(findCurrentAgent(context, facts));
   const isSaved = (facts: Facts) =>

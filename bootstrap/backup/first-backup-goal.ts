@@ -2,14 +2,14 @@
 import { findExternalTool } from '../../lib/jobs/external-tools.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { findNewestJobResult } from '../../meta/job-results.ts';
+import { findPrimary } from '../cluster/health-goals.ts';
 import type { RegionContext } from '../context.ts';
 import { executablePath } from '../../region/inventory/paths.ts';
+import { listNodeNames } from '../engine/requirements.ts';
 import { findClusterFacts, type Facts } from '../look/facts.ts';
 import type { Command, Goal } from '../engine/goal.ts';
-import { listNodeNames } from '../hosts/goals.ts';
-import { findPrimary } from '../cluster/health/goals.ts';
-import { asServiceUserArgv } from '../database/standby-goals.ts';
 import { findRepository } from '../../region/repository/repository.ts';
+import { asServiceUserArgv } from '../server/commands.ts';
 import { buildArchivingProvedGoal, buildFormerArchiveRetiredGoal, findSeenState } from './repository/goals.ts';
 
 export function buildBackupTakenGoals(context: RegionContext): Goal[] {

@@ -1,24 +1,35 @@
 // Goals for the cluster: Corosync and Pacemaker are configured, enabled and running on all nodes.
-import { reloadLinkTimeoutsArgv } from '../../lib/pacemaker/corosync/links.ts';
+import { formatUnit } from '../../lib/host/system-files/unit-text.ts';
 import { isSameAddress } from '../../lib/host/network/address.ts';
 import { buildGoalCall } from '../../lib/host/node-calls/call.ts';
 import { getOwn } from '../../lib/own-property.ts';
+import { pacemakerDropInPath, pacemakerDropInText } from '../../lib/pacemaker/drop-in.ts';
 import { isSameNode, findValueForNode } from '../../lib/pacemaker/node-name.ts';
 import * as pcs from '../../lib/pacemaker/pcs.ts';
+import type { Node } from '../../region/file/schema.ts';
+import { fenceDirectoryDropInPath } from '../../region/inventory/paths.ts';
 import type { RegionContext } from '../context.ts';
-import { listCorosyncTimeouts, listTotemChanges } from '../../region/inventory/corosync-timeouts.ts';
+import { listTotemChanges } from '../../region/inventory/corosync-timeouts.ts';
+import {
+  requireOnEachNode,
+  listProblemsOnNodes,
+  listNodeNames,
+  firstNodeCommand,
+  requireFiles,
+  reloadSystemdCommand,
+  listUnitProblems,
+} from '../engine/requirements.ts';
+import { buildWantedFile } from '../engine/wanted-file.ts';
 import {
   findClusterFacts,
   getHostFacts,
   isDebianDefaultCluster,
   type CorosyncFacts,
   type Facts,
-  type HostFacts,
 } from '../look/facts.ts';
 import { writeFirstCibCall } from './first-cib.ts';
 import { listStartProperties } from './cib/desired-configuration.ts';
 import type { Command, Goal } from '../engine/goal.ts';
-import { requireOnEachNode, listProblemsOnNodes, listNodeNames } from '../hosts/goals.ts';
 
 // Stops the default cluster that Debian's package installs. `pcs cluster setup` removes the remaining files of that
 // cluster later. `pcs cluster destroy` is not used, because it takes 4 s for each node.
@@ -64,15 +75,28 @@ export function isRegionCluster(
  * A package that declares hacluster with `u!` (sysusers.d(5)) creates the account as expired, and pcsd then refuses
  * each password.
  */
-export function listHaclusterLoginCommands({ hacluster }: RegionContext, on: string): readonly Command[] {
+function listHaclusterLoginCommands({ hacluster }: RegionContext, on: string): readonly Command[] {
   return [
     { on, summary: 'set a random password for hacluster', run: ['chpasswd'], input: `hacluster:${hacluster}\n` },
     { on, summary: 'remove the expiry date of hacluster', run: ['usermod', '--expiredate=-1', 'hacluster'] },
   ];
 }
 
+/** Returns the commands that give pcs on the node `on` a token for each of these nodes. */
+export function listAuthenticationCommands(
+  context: RegionContext,
+  on: string,
+  nodes: readonly Node[],
+  whom: string,
+): Command[] {
+  return [
+    ...nodes.flatMap(({ name }) => listHaclusterLoginCommands(context, name)),
+    { on, summary: `authenticate ${whom}`, run: pcs.hostAuthArgv(nodes), input: `${context.hacluster}\n` },
+  ];
+}
+
 export function buildNodesAuthenticatedGoal(context: RegionContext): Goal {
-  const { spec, layout, hacluster } = context;
+  const { spec, layout } = context;
   const listUnknown = (facts: Facts) =>
     spec.nodes.filter(({ name }) => !getHostFacts(facts, layout.first.name).authenticated.includes(name));
   return {
@@ -82,20 +106,12 @@ export function buildNodesAuthenticatedGoal(context: RegionContext): Goal {
       listUnknown(facts).map(
         ({ name }) => `${layout.first.name} has no pcs token for ${name}, where hacluster gets a random password`,
       ),
-    commands: (facts) => [
-      ...listUnknown(facts).flatMap(({ name }) => listHaclusterLoginCommands(context, name)),
-      {
-        on: layout.first.name,
-        summary: 'authenticate the nodes',
-        run: pcs.hostAuthArgv(listUnknown(facts)),
-        input: `${hacluster}\n`,
-      },
-    ],
+    commands: (facts) => listAuthenticationCommands(context, layout.first.name, listUnknown(facts), 'the nodes'),
   };
 }
 
 export function buildClusterCreatedGoal(context: RegionContext): Goal {
-  const { spec, layout } = context;
+  const { spec } = context;
   const all = listNodeNames(context);
   return {
     id: 'cluster/created',
@@ -107,11 +123,11 @@ export function buildClusterCreatedGoal(context: RegionContext): Goal {
     // `pcs cluster setup` runs with --force, which replaces a cluster that an interrupted run left on some nodes. No
     // other cluster can be destroyed, because the preflight refuses nodes that have one.
     commands: () => [
-      {
-        on: layout.first.name,
-        summary: 'create the cluster',
-        run: pcs.clusterSetupArgv(spec.region, spec.nodes, listTotemChanges(spec)),
-      },
+      firstNodeCommand(
+        context,
+        'create the cluster',
+        pcs.clusterSetupArgv(spec.region, spec.nodes, listTotemChanges(spec)),
+      ),
       ...listFirstCibCommands(context),
     ],
   };
@@ -125,56 +141,34 @@ function listFirstCibCommands(context: RegionContext): readonly Command[] {
   return nodes.map((on) => ({ on, summary: 'shorten the first start of the cluster', ...call }));
 }
 
-export function buildCorosyncTimeoutsGoal(context: RegionContext): Goal {
-  const { layout } = context;
-  const { token, consensus } = listCorosyncTimeouts(context.spec);
-  const changes = ({ corosync }: HostFacts) => listTotemChanges(context.spec, corosync);
-  return {
-    id: 'cluster/timeouts',
-    title: `Corosync has the timeouts of the region file: token ${String(token)} ms, consensus ${consensus === undefined ? 'at its default' : `${String(consensus)} ms`}`,
-    lacks: (facts) =>
-      listProblemsOnNodes(listNodeNames(context), facts, (host) =>
-        Object.entries(changes(host)).map(([name, value]) => `${name} is not ${value || 'the default'}`),
-      ),
-    commands: (facts) => {
-      const all = listNodeNames(context).flatMap((name) => Object.entries(changes(getHostFacts(facts, name))));
-      const totem = Object.fromEntries(all);
-      return [
-        { on: layout.first.name, summary: 'change Corosync’s timeouts', run: pcs.totemUpdateArgv(totem) },
-        { on: layout.first.name, summary: 'apply the timeouts to Corosync’s links', run: reloadLinkTimeoutsArgv },
-      ];
-    },
-  };
-}
+const clusterUnits = ['corosync.service', 'pacemaker.service'];
 
 export function buildClusterStartedGoal(context: RegionContext): Goal {
-  const { layout } = context;
-  const all = listNodeNames(context);
-  const units = ['corosync.service', 'pacemaker.service'];
   return {
     id: 'cluster/started',
     title: 'Corosync and Pacemaker run on all nodes',
     lacks: (facts) =>
-      listProblemsOnNodes(all, facts, (host) =>
-        units.filter((unit) => getOwn(host.units, unit)?.active !== true).map((unit) => `${unit} does not run`),
+      listProblemsOnNodes(listNodeNames(context), facts, ({ units }) =>
+        clusterUnits.filter((unit) => getOwn(units, unit)?.active !== true).map((unit) => `${unit} does not run`),
       ),
-    commands: () => [{ on: layout.first.name, summary: 'start the cluster', run: pcs.clusterStartArgv(120) }],
+    commands: () => [firstNodeCommand(context, 'start the cluster', pcs.clusterStartArgv(120))],
   };
 }
 
 export function buildClusterEnabledGoal(context: RegionContext): Goal {
   const all = listNodeNames(context);
-  const units = ['corosync.service', 'pacemaker.service'];
   return {
     id: 'cluster/enabled',
     title: 'Corosync and Pacemaker start at boot',
     lacks: (facts) =>
       listProblemsOnNodes(all, facts, (host) =>
-        units.filter((unit) => getOwn(host.units, unit)?.enabled !== true).map((unit) => `${unit} is not enabled`),
+        clusterUnits
+          .filter((unit) => getOwn(host.units, unit)?.enabled !== true)
+          .map((unit) => `${unit} is not enabled`),
       ),
     // `systemctl enable` on each node does the same as `pcs cluster enable --all`, ten times faster.
     commands: () =>
-      all.map((name) => ({ on: name, summary: 'enable the cluster', run: ['systemctl', 'enable', ...units] as const })),
+      all.map((name) => ({ on: name, summary: 'enable the cluster', run: ['systemctl', 'enable', ...clusterUnits] })),
   };
 }
 
@@ -193,5 +187,47 @@ export function buildNodesOnlineGoal(context: RegionContext): Goal {
       return cluster.quorate ? offline : [...offline, 'the cluster has no quorum'];
     },
     commands: () => [],
+  };
+}
+
+export function buildPacemakerUnitGoal(context: RegionContext): Goal {
+  const description = 'the settings of Pacemaker’s unit';
+  const file = buildWantedFile({ path: pacemakerDropInPath, content: pacemakerDropInText, description });
+  return {
+    id: 'cluster/pacemaker-unit',
+    title: 'Pacemaker survives a backend that runs out of memory, and a fence device that confirms late',
+    ...requireFiles(context, [file], reloadSystemdCommand),
+  };
+}
+
+export function buildPcsdRunningGoal(context: RegionContext): Goal {
+  return {
+    id: 'cluster/pcsd',
+    title: 'pcsd runs and is enabled',
+    ...requireOnEachNode(
+      context,
+      (host) => listUnitProblems(['pcsd.service'], host).map(() => 'pcsd does not run or is not enabled'),
+      (_, on) => [{ on, summary: 'enable and start pcsd', run: ['systemctl', 'enable', '--now', 'pcsd.service'] }],
+    ),
+  };
+}
+
+/**
+ * The goal that fence agents work with a full system disk. fence_vmware_soap, for example, fails without a temporary
+ * directory.
+ */
+export function buildFenceDirectoryGoal(context: RegionContext): Goal {
+  // PostgreSQL inherits Pacemaker's environment, so TMPDIR would also move the files of its archive_command. TEMP is
+  // read by Python, which falls back to /tmp if it cannot write there.
+  const content = formatUnit({
+    comment: 'Written by cfha: fence agents keep their temporary files in memory.',
+    Service: { RuntimeDirectory: 'cfha-fence-agents', Environment: 'TEMP=/run/cfha-fence-agents' },
+  });
+  const description = 'the temporary directory of fence agents';
+  const file = buildWantedFile({ path: fenceDirectoryDropInPath, content, description });
+  return {
+    id: 'cluster/fence-directory',
+    title: 'fencing works with a full system disk, from the next start of Pacemaker on',
+    ...requireFiles(context, [file], reloadSystemdCommand),
   };
 }

@@ -2,6 +2,8 @@
 // the server.
 import { getOwn } from '../../lib/own-property.ts';
 import type { RegionContext } from '../context.ts';
+import { listNodeNames } from '../engine/requirements.ts';
+import { runSqlArgv } from '../server/commands.ts';
 import {
   formatDatabaseSql,
   formatExtensionsSql,
@@ -10,12 +12,8 @@ import {
   type Correction,
 } from './roles.ts';
 import { getHostFacts, type Facts, type HostFacts } from '../look/facts.ts';
-import { listAgentParameters } from '../../region/file/schema.ts';
 import type { Command, Goal } from '../engine/goal.ts';
-import { listNodeNames } from '../hosts/goals.ts';
-import { listLoginRepairs } from './replication-login.ts';
-import { listRoleChanges, type RoleChange } from './role-changes.ts';
-import { runSqlArgv } from './standby-goals.ts';
+import { listRoleChanges, listLoginRepairs, type RoleChange } from './role-changes.ts';
 
 function listDatabaseCorrections(
   { spec }: RegionContext,
@@ -51,7 +49,7 @@ function listCommands(context: RegionContext, facts: Facts, { roles, databases }
     ...(ofRoles.length === 0 ? [] : [formatSecretTransactionSql(ofRoles)]),
     ...databases.map(({ sql }) => sql),
   ].join('');
-  const run = runSqlArgv(context, listAgentParameters(context.spec)['socketdir']);
+  const run = runSqlArgv(context);
   const { on } = findPrimaryHost(context, facts);
   return [
     ...listLoginRepairs(context, facts),

@@ -1,20 +1,20 @@
 // The goal that the first node has a PostgreSQL instance. The instance is created by initdb, or comes from
 // `postgres.source`.
-import { locateUnfinished } from '../source/access/carry.ts';
-import { buildGoalCall } from '../../lib/host/node-calls/call.ts';
-import type { RegionContext } from '../context.ts';
-import { buildSettingsEdit, serviceUser } from '../server/data-directory.ts';
-import { getHostFacts, type HostFacts } from '../look/facts.ts';
-import type { Command, Goal } from '../engine/goal.ts';
-import { writeFileCommand } from '../hosts/goals.ts';
+import { writeFileCommand, firstNodeCommand } from '../engine/requirements.ts';
 import {
   runSqlArgv,
   asServiceUserArgv,
-  renameDirectoryCommand,
-  prepareDirectoryCommand,
   startServerArgv,
   stopServerArgv,
-} from './standby-goals.ts';
+  includeSettingsCommand,
+} from '../server/commands.ts';
+import { locateUnfinished } from '../source/access/carry.ts';
+import { buildGoalCall } from '../../lib/host/node-calls/call.ts';
+import type { RegionContext } from '../context.ts';
+import { serviceUser } from '../server/data-directory.ts';
+import { getHostFacts, type HostFacts } from '../look/facts.ts';
+import type { Command, Goal } from '../engine/goal.ts';
+import { renameDirectoryCommand, prepareDirectoryCommand } from './standby-goals.ts';
 import { findOwnerSuperuserKey, formatRolesAndDatabasesSql, listRolePasswords } from './roles.ts';
 import { findSourceLocation } from '../../region/file/schema.ts';
 import { analyzeCall } from '../source/copy/statistics.ts';
@@ -25,7 +25,6 @@ import { testNewFilesCommand } from '../server/host-access.ts';
 import { findSocketDirectory, formatPrivateConnection } from './private-socket.ts';
 import { buildFirstWalCommands } from '../storage/wal-volume/goals.ts';
 import { ensureSuperuserCall } from '../source/copy/superuser.ts';
-import { includeSettingsCall } from '../../node/data/settings-files.ts';
 import { refreshSettingsCall } from '../source/follower/refresh.ts';
 import { buildMoveCall } from '../source/goals/move-call.ts';
 import {
@@ -47,15 +46,6 @@ function listFirstInstanceCommands(context: RegionContext, host: HostFacts): Com
   return [testNewFilesCommand(context, context.layout.first.name, host), ...listInPlaceTakeoverCommands(context)];
 }
 
-function buildFirstNodeCommand({ layout }: RegionContext, summary: string, run: Command['run']): Command {
-  return { on: layout.first.name, summary, run };
-}
-
-function buildIncludeCommand({ layout }: RegionContext, data: string): Command {
-  const summary = 'include cfha.conf in postgresql.conf';
-  return { on: layout.first.name, summary, ...buildSettingsEdit(includeSettingsCall, { data }) };
-}
-
 /** Returns the commands that give the unfinished instance the configuration of its source and of the region. */
 function listConfigurationCommands(context: RegionContext, adapt: readonly Command[]): Command[] {
   const { building, data, first } = context.layout;
@@ -65,7 +55,7 @@ function listConfigurationCommands(context: RegionContext, adapt: readonly Comma
     ...context.serverFiles.map((file) =>
       writeFileCommand(first.name, { ...file, path: file.path.replace(data, () => building) }),
     ),
-    buildIncludeCommand(context, building),
+    includeSettingsCommand(first.name, building),
     buildAccessCommand(context, building),
   ];
 }
@@ -124,11 +114,11 @@ function listInPlaceTakeoverCommands(context: RegionContext): Command[] {
     ...listCarryCommands(context, data),
     ...listAdaptCommands(context, data),
     ...others.map((file) => writeFileCommand(first.name, file)),
-    buildIncludeCommand(context, data),
+    includeSettingsCommand(first.name, data),
     buildAccessCommand(context, data),
     ...listDatabaseCommands(context, data),
     ...mark.map((file) => writeFileCommand(first.name, file)),
-    buildFirstNodeCommand(
+    firstNodeCommand(
       context,
       'mark the saved access rules as used',
       asServiceUserArgv('rm', '-f', '--', locateUnfinished(data)),
@@ -157,7 +147,7 @@ function listFillDataDirectoryCommands(context: RegionContext): Command[] {
     '--auth-local=peer',
     '--auth-host=scram-sha-256',
   ] as const;
-  return [buildFirstNodeCommand(context, 'initdb', asServiceUserArgv(...initdb))];
+  return [firstNodeCommand(context, 'initdb', asServiceUserArgv(...initdb))];
 }
 
 /**
@@ -167,7 +157,7 @@ function listDatabaseCommands(context: RegionContext, folder: string): Command[]
   const { spec } = context;
   const socket = findSocketDirectory({ data: folder, port: spec.postgres.port });
   const ifLinked = (summary: string, run: Command['run']): Command[] =>
-    socket === folder ? [] : [buildFirstNodeCommand(context, summary, run)];
+    socket === folder ? [] : [firstNodeCommand(context, summary, run)];
   const options = [
     'listen_addresses=',
     `unix_socket_directories=${socket}`,
@@ -192,12 +182,12 @@ function listDatabaseCommands(context: RegionContext, folder: string): Command[]
   const { before, after } = listSourceCommands(context, folder);
   return [
     ...ifLinked('create a link for the private socket', ['ln', '-sfT', '--', folder, socket]),
-    buildFirstNodeCommand(context, 'start the new instance with a private socket and without TCP', start),
+    firstNodeCommand(context, 'start the new instance with a private socket and without TCP', start),
     ...(isCutover ? [] : listSuperuserCommands(context, folder, start)),
     ...before,
     buildRolesCommand(context, socket),
     ...after,
-    buildFirstNodeCommand(context, 'stop the new instance', stopServerArgv(context, folder)),
+    firstNodeCommand(context, 'stop the new instance', stopServerArgv(context, folder)),
     ...ifLinked('remove the link for the private socket', ['rm', '--', socket]),
   ];
 }
@@ -207,7 +197,7 @@ export function buildRolesCommand(context: RegionContext, socket: string): Comma
   const { spec, verifiers, passwords } = context;
   const keeps = hasOldServer(context) && spec.postgres.source?.backup === undefined && spec.pair === undefined;
   return {
-    ...buildFirstNodeCommand(context, 'create roles and databases', runSqlArgv(context, socket)),
+    ...firstNodeCommand(context, 'create roles and databases', runSqlArgv(context, socket)),
     input: formatRolesAndDatabasesSql(spec, verifiers, keeps ? listRolePasswords(spec, passwords) : {}),
   };
 }

@@ -3,9 +3,12 @@
 import { getOwn } from '../../lib/own-property.ts';
 import { healthRole, healthRoleSql } from '../../lib/postgres/server/health-role.ts';
 import { matchesMd5Verifier, matchesVerifier } from '../../lib/postgres/sql/password-verifier.ts';
+import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
 import { listRegionRules } from '../../region/access/region-rules.ts';
 import type { RegionSpec } from '../../region/file/schema.ts';
 import type { RegionContext } from '../context.ts';
+import type { Command } from '../engine/goal.ts';
+import { runSqlArgv } from '../server/commands.ts';
 import {
   formatAlterRoleSql,
   formatCreateRoleSql,
@@ -18,8 +21,7 @@ import {
   type Correction,
   type WantedRole,
 } from './roles.ts';
-import type { ServerFacts, HostFacts } from '../look/facts.ts';
-import { listMissingLoginClauses } from './replication-login.ts';
+import type { ServerFacts, HostFacts, Facts } from '../look/facts.ts';
 import { isCarried, parseAccessFile, type AccessRule } from '../../region/access/access-file.ts';
 import { needsScram } from '../../region/access/password-form.ts';
 
@@ -130,4 +132,37 @@ export function hasScramRule(spec: RegionSpec, role: string, carried: readonly A
   const select = (wanted: boolean): readonly AccessRule[] =>
     rules.filter(({ isLast }) => isLast === wanted).map(({ rule }) => rule);
   return needsScram(role, { first: select(false), carried, last: select(true) });
+}
+
+/** A base backup has two connections, and the agent's queries have one. */
+const connectionsPerNode = 3;
+
+/**
+ * Returns the clauses of ALTER ROLE that the role needs on this server; none on a standby, or if the role is missing.
+ */
+function listMissingLoginClauses({ spec }: RegionContext, server: ServerFacts): string[] {
+  const found = server.state === 'primary' ? getOwn(server.attributes, spec.postgres.replication.user) : undefined;
+  if (found === undefined) return [];
+  const isLimited = found.some(
+    (one) => Number(/^connections (\d+)$/.exec(one)?.[1]) < connectionsPerNode * spec.nodes.length,
+  );
+  return [
+    ...['login', 'replication'].filter((right) => !found.includes(right)).map((right) => right.toUpperCase()),
+    ...(found.includes('expires') ? ["VALID UNTIL 'infinity'"] : []),
+    ...(isLimited ? ['CONNECTION LIMIT -1'] : []),
+  ];
+}
+
+/**
+ * Lets the replication role log in again. Until then no standby can connect, rewind or take a base backup. The commit
+ * must not wait for a synchronous standby, because that standby is locked out until the commit.
+ */
+export function listLoginRepairs(context: RegionContext, { hosts }: Facts): Command[] {
+  return Object.entries(hosts).flatMap(([on, { server }]) => {
+    const clauses = listMissingLoginClauses(context, server);
+    if (clauses.length === 0) return [];
+    const statement = `ALTER ROLE ${quoteIdentifier(context.spec.postgres.replication.user)} ${clauses.join(' ')}`;
+    const run = runSqlArgv(context);
+    return [{ on, summary: `run ${statement}`, run, input: `SET synchronous_commit = local;\n${statement};\n` }];
+  });
 }

@@ -1,57 +1,17 @@
 // The goals that each standby has a base backup of the first node, and that only Pacemaker runs PostgreSQL.
 import { buildGoalCall, parseCallAnswer } from '../../lib/host/node-calls/call.ts';
-import type { Argv } from '../../lib/host/processes/exec.ts';
-import { formatCommandLine } from '../../lib/host/processes/shell.ts';
-import { formatPgOptionsAssignment } from '../../lib/postgres/client/session-settings.ts';
 import { discardFirstCloneCall, firstCloneCall, walLinkCall } from '../../node/data/first-clone.ts';
 import { nameDirectoryCall, prepareDirectoryCall } from '../../node/data/new-directory.ts';
 import type { RegionContext } from '../context.ts';
+import { listNodeNames } from '../engine/requirements.ts';
+import { startServerArgv, stopServerArgv } from '../server/commands.ts';
 import { serviceUser } from '../server/data-directory.ts';
 import { formatTlsConninfo } from '../server/tls.ts';
 import { findClusterFacts, getHostFacts, type Facts, type HostFacts } from '../look/facts.ts';
 import { hasPostgresResource } from '../cluster/cib/desired-configuration.ts';
 import type { Command, Goal } from '../engine/goal.ts';
 import { isRegionCluster } from '../cluster/goals.ts';
-import { listProblemsOnNodes, listNodeNames } from '../hosts/goals.ts';
 import { quoteConninfoValue } from '../../lib/postgres/client/conninfo.ts';
-
-/** Returns the command that runs a program as the user postgres, in the directory /. */
-export function asServiceUserArgv(...argv: Argv): Argv {
-  return ['env', '-C', '/', 'runuser', '-u', serviceUser, '--', ...argv];
-}
-
-/**
- * Returns the command that runs the SQL of its input as the service user, with the session settings that cfha always
- * uses.
- */
-export function runSqlArgv({ spec, layout }: RegionContext, socket: string | undefined): Argv {
-  const server = [...(socket === undefined ? [] : ['-h', socket]), '-p', String(spec.postgres.port), '-d', 'postgres'];
-  const asUser: Argv = ['env', '-C', '/', formatPgOptionsAssignment(), 'runuser', '-u', serviceUser, '--'];
-  return [...asUser, `${layout.bindir}/psql`, '-XAtq', '-v', 'ON_ERROR_STOP=1', ...server, '-f', '-'];
-}
-
-/** Returns the command that starts PostgreSQL. If the start fails, the command prints the end of the server's log. */
-export function startServerArgv({ layout }: RegionContext, data: string, options: readonly string[]): Argv {
-  const script = `"$1" -w -t 3600 -D "$2" -l "$2/cfha-start.log" -o "$3" start >/dev/null || { tail -c 65536 "$2/cfha-start.log" >&2; exit 1; }; rm -f -- "$2/cfha-start.log"`;
-  return asServiceUserArgv(
-    'sh',
-    '-euc',
-    script,
-    'start',
-    `${layout.bindir}/pg_ctl`,
-    data,
-    formatCommandLine(options.flatMap((o) => ['-c', o])),
-  );
-}
-
-export function stopServerArgv({ layout }: RegionContext, data: string): Argv {
-  return asServiceUserArgv(`${layout.bindir}/pg_ctl`, '-w', '-t', '300', '-m', 'fast', '-D', data, 'stop');
-}
-
-export function reloadCommand({ layout }: RegionContext, name: string): Command {
-  const run = asServiceUserArgv(`${layout.bindir}/pg_ctl`, '-D', layout.data, 'reload');
-  return { on: name, summary: 'reload PostgreSQL', run };
-}
 
 export function prepareDirectoryCommand({ layout }: RegionContext, name: string): Command {
   return {
@@ -133,7 +93,6 @@ export function isManagedByPacemaker({ spec }: RegionContext, facts: Facts): boo
  * The goal that the servers which bootstrap has started for the base backups are stopped before Pacemaker takes over.
  */
 export function buildNoUnmanagedServerGoal(context: RegionContext): Goal {
-  const all = listNodeNames(context);
   // A server counts as running outside the cluster if the CIB has no PostgreSQL resource. But Pacemaker may be active
   // although it did not answer the last query of the CIB. The running server could then be Pacemaker's primary with
   // clients, so bootstrap does not stop it.
@@ -141,15 +100,16 @@ export function buildNoUnmanagedServerGoal(context: RegionContext): Goal {
     findClusterFacts(facts) === undefined &&
     units['pacemaker.service']?.active === true &&
     isRegionCluster(context, corosync);
-  const stray = (facts: Facts, host: HostFacts) =>
-    host.server.state !== 'stopped' && !isManagedByPacemaker(context, facts) && !mayBeManaged(facts, host);
+  const listStrays = (facts: Facts): string[] =>
+    listNodeNames(context).filter((name) => {
+      const host = getHostFacts(facts, name);
+      return host.server.state !== 'stopped' && !isManagedByPacemaker(context, facts) && !mayBeManaged(facts, host);
+    });
+  const run = stopServerArgv(context, context.layout.data);
   return {
     id: 'postgres/handed-over',
     title: 'no PostgreSQL runs outside the cluster',
-    lacks: (facts) => listProblemsOnNodes(all, facts, (host) => (stray(facts, host) ? ['PostgreSQL runs'] : [])),
-    commands: (facts) =>
-      all
-        .filter((name) => stray(facts, getHostFacts(facts, name)))
-        .map((name) => ({ on: name, summary: 'stop PostgreSQL', run: stopServerArgv(context, context.layout.data) })),
+    lacks: (facts) => listStrays(facts).map((name) => `${name}: PostgreSQL runs`),
+    commands: (facts) => listStrays(facts).map((on) => ({ on, summary: 'stop PostgreSQL', run })),
   };
 }

@@ -1,10 +1,11 @@
 // The main loop of bootstrap. A goal is a desired state of the nodes, such as "the archive is mounted". For each goal
 // that is not reached yet, the loop runs the goal's commands and then checks the goal again.
+import { buildGoalCall } from '../../lib/host/node-calls/call.ts';
+import { testFilesCall } from '../../lib/host/system-files/reader-test.ts';
 import type { Facts } from '../look/facts.ts';
 import { describeLacks, type Command, type Goal } from './goal.ts';
 import { formatMessage, type Message } from '../../region/messages.ts';
 import { watchRecoveryRecords } from '../../meta/recovery-record.ts';
-import { withReaderTests } from './reader-tests.ts';
 import { mergeNodeLines } from './output/short-text.ts';
 
 /** A goal and its place in the run: goal number `n` out of a total of `of`. */
@@ -118,6 +119,21 @@ async function reachGoal<F>(goal: Goal<F>, facts: F, sideEffects: SideEffects<F>
   if ('ended' in seen) return seen;
   const report = await sideEffects.test?.(goal, seen.facts);
   return report === undefined ? { facts: seen.facts, executed: commands.length } : { ended: 'failed', report };
+}
+
+/**
+ * Returns the commands, after one test for each node that gets files which a reader can test. So a file that one node
+ * refuses reaches no node, and stops no service.
+ */
+export function withReaderTests(commands: readonly Command[]): readonly Command[] {
+  const tests = [...Map.groupBy(commands, ({ on }) => on)].flatMap(([on, ofNode]): Command[] => {
+    const inputs = ofNode.flatMap(({ readerInputs = [] }) => readerInputs).filter(({ reader }) => reader !== 'none');
+    const readers = [...new Set(inputs.map(({ reader }) => reader))].join(' and ');
+    return inputs.length === 0
+      ? []
+      : [{ on, summary: `test the new files with ${readers}`, ...buildGoalCall(testFilesCall, inputs) }];
+  });
+  return [...tests, ...commands];
 }
 
 /**

@@ -6,8 +6,7 @@ import { quoted } from '../../lib/host/processes/shell.ts';
 import { isSavedAsStopped, readSavedCibArgv, stoppedRegion } from '../../lib/pacemaker/stop-record.ts';
 import { lockNodes, type NodesLock } from './nodes-lock.ts';
 import type { Message } from '../../region/messages.ts';
-import { includesNode } from '../nodes/change.ts';
-import { parseRemoval } from '../nodes/removal-option.ts';
+import { includesNode, listRemovedNames } from '../nodes/change.ts';
 import type { BootstrapRequest } from '../request.ts';
 import { parseProcedure, procedureFile, type Procedure } from '../../node/procedure/record.ts';
 import { removalFile } from '../../node/procedure/removal-record.ts';
@@ -26,11 +25,8 @@ function allowsBootstrap({ finished, rolledBack, awaitsAccept }: Procedure, { re
 }
 
 /** The record is on one node, so neither --accept nor --back would work after the removal of that node. */
-function losesRecord(host: string, { removed = [] }: GuardedRequest): boolean {
-  return includesNode(
-    removed.map((given) => parseRemoval(given).name),
-    host,
-  );
+function losesRecord(host: string, { removed }: GuardedRequest): boolean {
+  return includesNode(listRemovedNames(removed), host);
 }
 
 function listContinuationOptions({ rolledBack, awaitsAccept, target }: Procedure): readonly string[] {

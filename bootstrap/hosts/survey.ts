@@ -6,12 +6,11 @@ import { getOwn } from '../../lib/own-property.ts';
 import { listPackagings, requiredServerPrograms } from '../../lib/postgres/packagings.ts';
 import { findTooOldBuild } from '../../meta/program-version.ts';
 import { firewallPrograms } from '../network/firewall.ts';
-import { listFencePrograms } from './packages/fence-programs.ts';
 import { executablePath } from '../../region/inventory/paths.ts';
 import { listArchiveMounts } from '../../region/inventory/mounts.ts';
 import { usesTls, type RegionSpec } from '../../region/file/schema.ts';
 import { decodeBase64, parseScriptOutput, type ScriptOutput } from '../../lib/host/processes/script-output.ts';
-import { listFenceAgents } from '../../region/inventory/fence-devices.ts';
+import { listFenceAgents, listFenceDevices } from '../../region/inventory/fence-devices.ts';
 import { parseFenceMetadata, type FenceMetadata } from '../../lib/pacemaker/fencing/metadata.ts';
 import type { MemoryFacts } from '../server/memory/measurement.ts';
 import { hasRepository } from '../../region/repository/repository.ts';
@@ -117,6 +116,32 @@ export function listRequiredPrograms(spec: RegionSpec): string[] {
       ...listStorageAndLogPrograms(spec),
     ]),
   ];
+}
+
+/** `option`: the agents' option that replaces the program. */
+type CalledProgram = Readonly<{ program: string; option: string; agents: RegExp }>;
+
+/** The programs that fence agents call. Debian's package fence-agents does not depend on them. */
+const calledPrograms: readonly CalledProgram[] = [
+  { program: 'ipmitool', option: 'ipmitool_path', agents: /^fence_(ipmilan|ipmilanplus|idrac|ilo[345]|imm)$/ },
+  { program: 'gnutls-cli', option: 'gnutlscli_path', agents: /^fence_ilo2?$/ },
+  { program: 'amttool', option: 'amttool_path', agents: /^fence_amt$/ },
+  { program: 'sg_persist', option: 'sg_persist_path', agents: /^fence_scsi$/ },
+  { program: 'mpathpersist', option: 'mpathpersist_path', agents: /^fence_mpath$/ },
+  { program: 'powerman', option: 'powerman_path', agents: /^fence_powerman$/ },
+  {
+    program: 'snmpget',
+    option: 'snmpget_path',
+    agents: /^fence_(\w+_snmp|cisco_mds|emerson|ibmblade|ifmib|intelmodular|ipdu|lindypdu)$/,
+  },
+];
+
+/** Returns the programs that the region's fence agents need. */
+function listFencePrograms(spec: RegionSpec): readonly string[] {
+  const devices = listFenceDevices(spec);
+  const isNeeded = ({ option, agents }: CalledProgram): boolean =>
+    devices.some(({ agent, options }) => agents.test(agent) && !Object.hasOwn(options, option));
+  return calledPrograms.filter(isNeeded).map(({ program }) => program);
 }
 
 /** Returns the programs that the region file's keys for storage, NFS, backups and log rotation require. */

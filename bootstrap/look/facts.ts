@@ -1,12 +1,19 @@
 // The facts that bootstrap collects about each node: files, units, data directory, PostgreSQL, cluster.
+import { findValueForNode } from '../../lib/pacemaker/node-name.ts';
+import { attributes, type AttributeKey } from '../../meta/attributes.ts';
+import type { RegionSpec } from '../../region/file/schema.ts';
 import type { FollowerFacts } from '../source/follower/state.ts';
 import { isLoopback } from '../../lib/host/network/address.ts';
 import { getOwn } from '../../lib/own-property.ts';
-import type { Cluster } from '../../lib/pacemaker/cib/state.ts';
+import type { Cluster, ClusterNode } from '../../lib/pacemaker/cib/state.ts';
 import type { CorosyncConf } from '../../lib/pacemaker/corosync/conf.ts';
 import type { OperationTime } from '../../lib/pacemaker/cib/operations.ts';
 import type { InvalidLine } from '../../region/access/access-merge.ts';
-import type { Configuration } from '../../lib/pacemaker/cib/configuration.ts';
+import {
+  emptyConfiguration,
+  type Configuration,
+  type ConfiguredResource,
+} from '../../lib/pacemaker/cib/configuration.ts';
 import type { RepositoryState } from '../backup/repository/state.ts';
 import type { ServerUse } from '../server/setting-changes/server-use.ts';
 import type { DeviceVote } from '../cluster/corosync/device-vote.ts';
@@ -207,4 +214,29 @@ export function findClusterFacts(facts: Facts): HostFacts['cluster'] {
 /** Returns the facts of the node that speaks for the cluster in `findClusterFacts`. */
 export function findClusterHost({ hosts }: Facts): HostFacts | undefined {
   return Object.values(hosts).find((host) => host.cluster !== undefined && !isDebianDefaultCluster(host.corosync));
+}
+
+/** Returns Pacemaker's configuration; an empty one if no Pacemaker answers. */
+export function getConfiguration(facts: Facts): Configuration {
+  return findClusterFacts(facts)?.configuration ?? emptyConfiguration;
+}
+
+export function findPostgresResource({ cluster }: RegionSpec, facts: Facts): ConfiguredResource | undefined {
+  return getOwn(getConfiguration(facts).resources, cluster.resources.postgresql);
+}
+
+/** Returns what Pacemaker knows about a node. */
+export function findClusterNode(facts: Facts, name: string): ClusterNode | undefined {
+  return findValueForNode(findClusterFacts(facts)?.status.nodes, name);
+}
+
+/** Returns an attribute that the resource agent has written for a node. */
+export function findAgentAttribute(
+  spec: RegionSpec,
+  facts: Facts,
+  node: string,
+  key: AttributeKey,
+): string | undefined {
+  const { lifetime, name } = attributes[key];
+  return getOwn(findClusterNode(facts, node)?.attributes[lifetime], name(spec.cluster.resources.postgresql));
 }

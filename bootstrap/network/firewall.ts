@@ -4,8 +4,9 @@ import { parseAddressRange, type Family } from '../../lib/host/network/address.t
 import { gateTableName } from '../../lib/host/network/nftables.ts';
 import { formatUnit, startAtBoot } from '../../lib/host/system-files/unit-text.ts';
 import type { ReaderInput } from '../../lib/host/system-files/readers.ts';
-import { firewallScriptPath } from '../../region/inventory/paths.ts';
+import { firewallScriptPath, firewallUnitPath } from '../../region/inventory/paths.ts';
 import type { RegionSpec } from '../../region/file/schema.ts';
+import { buildWantedFile, type WantedFile } from '../engine/wanted-file.ts';
 import { type PortOpening, listPortOpenings } from './port-openings.ts';
 import { formatFirewalldFunctions, listRichRules } from './firewalld-policy.ts';
 
@@ -23,6 +24,21 @@ export const firewallPrograms: Readonly<Record<FirewallProgram, { readonly progr
     iptables: { program: 'iptables', unit: 'iptables.service' },
     firewalld: { program: 'firewall-cmd', unit: 'firewalld.service' },
   };
+
+/** Returns the script and its systemd unit; none without `firewall` in the region file. */
+export function listFirewallFiles(spec: RegionSpec): WantedFile[] {
+  const program = spec.firewall?.program;
+  if (program === undefined) return [];
+  const script = {
+    content: formatFirewallScript(spec, program),
+    readerInputs: listFirewallReaderInputs(spec, program),
+  };
+  const unit = formatFirewallUnit(program);
+  return [
+    buildWantedFile({ ...script, path: firewallScriptPath, mode: '0700', description: 'the firewall’s rules' }),
+    buildWantedFile({ path: firewallUnitPath, content: unit, description: 'the systemd unit of the firewall’s rules' }),
+  ];
+}
 
 /**
  * Returns the content of /etc/cfha/firewall. The script's actions: start, stop, and check, which exits with 0 if the

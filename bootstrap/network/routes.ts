@@ -2,35 +2,25 @@
 import { formatUnit, startAtBoot } from '../../lib/host/system-files/unit-text.ts';
 import { routesScriptPath, routesUnitPath } from '../../region/inventory/paths.ts';
 import type { Node } from '../../region/file/schema.ts';
+import { buildWantedFile, type WantedFile } from '../engine/wanted-file.ts';
 
 /**
  * Returns the script and the systemd unit that add a node's static routes at each boot. Unlike network configuration
  * files, such a unit works with every distribution. systemd-networkd can be told to keep the routes of the protocol
  * `static`. NetworkManager and a link that goes down remove any route, so the unit adds them again and again.
  */
-export function listRouteFiles({ name, routes }: Node) {
+export function listRouteFiles({ name, routes }: Node): WantedFile[] {
   if (routes.length === 0) return [];
   const all = routes.map(
     ({ to, via, device }) =>
       `ip route replace ${to} via ${via}${device === undefined ? '' : ` dev ${device}`} proto static\n`,
   );
   const head = '# Written by cfha bootstrap: change the region file, not this one.\n';
+  const script = `#!/bin/sh\n${head}set -eu\n${all.join('')}`;
   return [
-    {
-      path: routesScriptPath,
-      mode: '0755',
-      owner: 'root',
-      description: `the routes of ${name}`,
-      content: `#!/bin/sh\n${head}set -eu\n${all.join('')}`,
-    },
-    {
-      path: routesUnitPath,
-      mode: '0644',
-      owner: 'root',
-      description: 'the systemd unit of the routes',
-      content: `${head}${routesUnitText}`,
-    },
-  ];
+    { path: routesScriptPath, content: script, mode: '0755', description: `the routes of ${name}` },
+    { path: routesUnitPath, content: head + routesUnitText, description: 'the systemd unit of the routes' },
+  ].map(buildWantedFile);
 }
 
 const routesUnitText = formatUnit({

@@ -1,5 +1,6 @@
 // Compares the nodes of a running region with its region file, and orders the steps from one to the other. Pure.
-import { isSameAddress } from '../../lib/host/network/address.ts';
+import { nodeName } from '../../lib/config-file/network-values.ts';
+import { isSameAddress, isAddress } from '../../lib/host/network/address.ts';
 import { findValueForNode, isSameNode } from '../../lib/pacemaker/node-name.ts';
 import type { CorosyncFacts, Facts, HostFacts } from '../look/facts.ts';
 import { hasPostgresResource } from '../cluster/cib/desired-configuration.ts';
@@ -111,4 +112,27 @@ export type NodeChange = {
 
 export function listJoiningNodes({ steps }: NodeChange): string[] {
   return steps.filter(({ does }) => does === 'join').map(({ node }) => node);
+}
+
+/** A value of the option --remove: NODE or NODE=ADDRESS. */
+export type Removal = { readonly name: string; readonly address: string | undefined };
+
+export function parseRemoval(given: string): Removal {
+  const [name = '', address] = given.split(/=(.*)/s);
+  return { name, address };
+}
+
+export const listRemovedNames = (removed: readonly string[] = []): string[] =>
+  removed.map((one) => parseRemoval(one).name);
+
+/** `nodes`: the names in the region file. */
+export function findRemovalProblems(removed: readonly string[], nodes: readonly string[]) {
+  return removed.flatMap((given) => {
+    const { name, address } = parseRemoval(given);
+    if (!nodeName.safeParse(name).success || (address !== undefined && !isAddress(address)))
+      return [{ path: '--remove', given, expected: 'NODE or NODE=ADDRESS' }];
+    return includesNode(nodes, name)
+      ? [{ path: '--remove', given, expected: 'a node that the key nodes no longer has' }]
+      : [];
+  });
 }

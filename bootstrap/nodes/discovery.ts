@@ -8,8 +8,15 @@ import type { Facts, HostFacts } from '../look/facts.ts';
 import { resolveAddress } from '../../region/cluster-reader.ts';
 import type { Node } from '../../region/file/schema.ts';
 import type { BootstrapRunContext } from '../request.ts';
-import { findByName, findRunningRegion, listNodeSteps, type NodeChange, type RunningRegion } from './change.ts';
-import { parseRemoval, type Removal } from './removal-option.ts';
+import {
+  findByName,
+  findRunningRegion,
+  listNodeSteps,
+  parseRemoval,
+  type NodeChange,
+  type RunningRegion,
+  type Removal,
+} from './change.ts';
 
 /** `facts`: those of the nodes in the region file. Returns undefined if no host runs the region. */
 export async function discoverNodeChange(run: BootstrapRunContext, facts: Facts): Promise<NodeChange | undefined> {

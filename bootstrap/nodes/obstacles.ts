@@ -1,13 +1,13 @@
 // Why the nodes of a region cannot change now. Pure.
 import { getOwn } from '../../lib/own-property.ts';
-import { findValueForNode } from '../../lib/pacemaker/node-name.ts';
+import { findValueForNode, isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { isOwnAgent } from '../../meta/agent-names.ts';
 import type { RegionContext } from '../context.ts';
 import { removalMarkerPath } from '../../region/inventory/paths.ts';
+import { isFileUpToDate } from '../engine/requirements.ts';
 import { getHostFacts, type Facts } from '../look/facts.ts';
 import type { Message } from '../../region/messages.ts';
 import { buildDesiredConfiguration } from '../cluster/cib/desired-configuration.ts';
-import { isFileUpToDate } from '../hosts/goals.ts';
 import {
   findByName,
   hasOtherAddress,
@@ -106,10 +106,7 @@ function listMemberObstacles({ wanted, region, steps, leavers }: NodeChange, nam
       `Wait for the fencing. If that fails, make sure that the machine is off, and run cfha confirm-off ${name}.`,
     ),
     ...blockIf(
-      !includesNode(
-        steps.map(({ node }) => node),
-        name,
-      ),
+      !steps.some(({ node }) => isSameNode(node, name)),
       `${name} is offline, so it would miss the change`,
       `Start it (pcs cluster start ${name}), or remove it too.`,
     ),

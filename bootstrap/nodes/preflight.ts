@@ -8,14 +8,13 @@ import { queryCibArgv } from '../../lib/pacemaker/cib/state.ts';
 import type { Facts } from '../look/facts.ts';
 import { surveyNodes } from '../preflight/measure/preflight-scripts.ts';
 import type { Message } from '../../region/messages.ts';
-import { runSqlArgv } from '../database/standby-goals.ts';
 import { listNodeDifferenceFindings } from '../preflight/findings/node-differences.ts';
 import type { PreflightInput } from '../preflight/preflight.ts';
 import { probeAndCheckPorts, selectInboundPorts } from '../preflight/probes.ts';
 import { selectUsableHosts } from '../preflight/usable-hosts.ts';
-import { listAgentParameters } from '../../region/file/schema.ts';
 import type { BootstrapRunContext } from '../request.ts';
 import { collectFindings } from '../run.ts';
+import { runSqlArgv } from '../server/commands.ts';
 import { findByName, isPresent, listJoiningNodes, type NodeChange } from './change.ts';
 import { pauseOwner } from './relisting.ts';
 import { blockIf, listMixedChanges } from './obstacles.ts';
@@ -80,7 +79,7 @@ async function checkCapacity(
   added: number,
 ): Promise<Message[]> {
   const { spec, layout } = context;
-  const argv = runSqlArgv(context, listAgentParameters(spec)['socketdir']);
+  const argv = runSqlArgv(context);
   const { code, stdout, stderr } = await hosts.run(layout.first.name, { argv, input: spareCapacitySql });
   if (code !== 0) throw new OperationalError(`${layout.first.name}: the primary does not answer: ${stderr.trim()}`);
   const [senders = 0, slots = 0] = stdout.split('|').map(Number);

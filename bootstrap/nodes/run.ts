@@ -14,18 +14,17 @@ import { listGoals } from '../plan.ts';
 import { classifyFindings, reportFailedPreflight } from '../preflight/classified-findings.ts';
 import type { BootstrapRunContext, NodeChangeOutcome } from '../request.ts';
 import { findUnapprovedRestart } from '../run.ts';
-import { findRunningRegion, listNodeSteps, type NodeChange } from './change.ts';
+import { findRunningRegion, listNodeSteps, listRemovedNames, type NodeChange } from './change.ts';
 import { discoverNodeChange, withHosts } from './discovery.ts';
 import { readNodeList } from './goals/node-list.ts';
 import { listNodeChangeGoals } from './goals/plan.ts';
 import { buildInterimContext } from './interim-region.ts';
 import { blockIf, listMissingConsents, listRegionObstacles, listSecondRegionObstacles } from './obstacles.ts';
 import { collectNodeChangeFindings } from './preflight.ts';
-import { parseRemoval } from './removal-option.ts';
 
 /** `surveyed`: the findings about the software on the nodes of the region file. */
 export async function changeNodes(run: BootstrapRunContext, surveyed: readonly Message[]): Promise<NodeChangeOutcome> {
-  const removed = (run.request.removed ?? []).map((given) => parseRemoval(given).name);
+  const removed = listRemovedNames(run.request.removed);
   const seen = await run.sideEffects.collectFacts();
   if ('lost' in seen) return refuse(run, [...surveyed, seen.lost]);
   const change = await discoverNodeChange(run, seen.facts);
@@ -36,10 +35,7 @@ export async function changeNodes(run: BootstrapRunContext, surveyed: readonly M
     const { refusals } = await reviewFile(run, seen.facts);
     return refuse(run, refusals.length > 0 ? refusals : obstacles);
   }
-  return continueWithSameNodes(run, change === undefined ? listSecondRegionObstacles(removed, seen.facts) : []);
-}
-
-function continueWithSameNodes(run: BootstrapRunContext, obstacles: readonly Message[]): NodeChangeOutcome {
+  const obstacles = change === undefined ? listSecondRegionObstacles(removed, seen.facts) : [];
   if (obstacles.length > 0) return refuse(run, obstacles);
   for (const name of run.request.removed ?? [])
     run.request.printer.hint(`${name} is not a node of the region, so it is left alone`);

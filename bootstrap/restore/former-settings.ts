@@ -12,10 +12,10 @@ import { defineNodeCall } from '../../lib/host/node-calls/call.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { parseJson } from '../../lib/json.ts';
 import { limits } from '../../lib/limits.ts';
-import { parseConfigText, removeConfigLines } from '../../lib/postgres/settings/config-text.ts';
+import { removeConfigLines } from '../../lib/postgres/settings/config-text.ts';
 import { recordOf } from '../../lib/record-schema.ts';
 import { formatRule, parseAccessFile, isCarried } from '../../region/access/access-file.ts';
-import { chosenSettingsHeading } from '../server/server-settings.ts';
+import { chosenSettingsHeading, parseValues } from '../server/server-settings.ts';
 
 const requestSchema = z.object({
   building: z.string(),
@@ -59,9 +59,6 @@ function readOptional(file: string): string {
   if ('problem' in found) throw new OperationalError(`${file} ${found.problem}`);
   return 'text' in found ? found.text : '';
 }
-
-const parseValues = (text: string): ReadonlyMap<string, string> =>
-  new Map(parseConfigText(text).map(({ name, value }) => [name, value]));
 
 function keepChosenSettings(former: string, replaced: readonly string[]): string {
   const at = former.indexOf(chosenSettingsHeading);

@@ -1,9 +1,15 @@
 // Runs the preflight's inspections of the region's archive, and of the backups in `postgres.source.backup`.
+import { cleanLine } from '../../lib/host/foreign-text.ts';
+import { callNode } from '../../lib/host/hosts.ts';
 import { getOwn } from '../../lib/own-property.ts';
+import { freeLocationsCall } from '../../node/data/free-location.ts';
 import type { RegionSpec } from '../../region/file/schema.ts';
 import type { Facts, HostFacts } from '../look/facts.ts';
 import type { Message } from '../../region/messages.ts';
-import { isRegionBuilt } from '../preflight/preflight.ts';
+import { isRegionBuilt, isStorageUnmounted } from '../preflight/preflight.ts';
+import { serviceUser } from '../server/data-directory.ts';
+import { listPlaceFindings } from '../source/findings/placement.ts';
+import { measurePlaces } from '../source/look/places.ts';
 import {
   findBackupSource,
   findOwnPlace,
@@ -13,8 +19,7 @@ import {
   type BackupSource,
 } from './backup-source.ts';
 import { listForeignArchiveFindings, listRestoreFindings } from './findings.ts';
-import { inspectPlace, type Inspector } from './inspection.ts';
-import { checkPlaces } from './places.ts';
+import { inspectPlace, type Inspector, type PlannedRestore } from './inspection.ts';
 import { lacksRoutes } from './read-only-view.ts';
 import { findRepository } from '../../region/repository/repository.ts';
 import { collectRepositoryFindings } from '../backup/repository/preflight.ts';
@@ -84,4 +89,36 @@ async function checkBackupSource(inspector: Inspector, source: BackupSource, fac
     ...(await checkPlaces(inspector, found.plan, facts)),
     ...(await compareSourceSettings(inspector, stateFiles)),
   ];
+}
+
+/**
+ * Returns the findings about the directories and the room that a restore needs on each node. A tablespace keeps its
+ * location if that is free (node/data/free-location.ts). Any other goes beside the data directory. Root creates no
+ * directory, because the locations come from the archive.
+ */
+async function checkPlaces({ context, hosts }: Inspector, plan: PlannedRestore, facts: Facts): Promise<Message[]> {
+  const { first, data, building } = context.layout;
+  const locations = plan.tablespaces.map(({ location }) => location);
+  const request = { locations, data, building };
+  const isFree = await callNode(hosts, { on: first.name, user: serviceUser }, freeLocationsCall, request);
+  const tablespaces = plan.tablespaces.map((one, n) => ({
+    ...one,
+    chosen: isFree[n] ? cleanLine(one.location) : `${data}.tablespaces/${one.oid}`,
+  }));
+  const findings = tablespaces
+    .filter((_, n) => !isFree[n])
+    .map(({ location, chosen }): Message => ({
+      code: 'BACKUP_TABLESPACE_MOVES',
+      host: first.name,
+      location: cleanLine(location),
+      chosen,
+    }));
+  const bytes = tablespaces.reduce((rest, one) => rest - one.bytes, plan.bytes);
+  const places = tablespaces.map(({ chosen }) => chosen);
+  // Storage that bootstrap has yet to create cannot be measured.
+  for (const [name] of Object.entries(facts.hosts).filter(([, host]) => !isStorageUnmounted(host))) {
+    const found = await measurePlaces(context, hosts, name, places);
+    findings.push(...listPlaceFindings(name, { bytes, tablespaces }, found));
+  }
+  return findings;
 }

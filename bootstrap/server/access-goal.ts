@@ -1,13 +1,13 @@
 // The goal that pg_hba.conf has the access rules of the region file. An administrator's lines stay, unless they
 // contradict the region file.
+import { listProblemsOnNodes, listNodeNames, writeFileCommand } from '../engine/requirements.ts';
+import { reloadCommand } from './commands.ts';
 import { listAccessSizeProblems, hasRegionData, mergeHostAccess, testNewFilesCommand } from './host-access.ts';
 import { formatRule, type AccessRecord } from '../../region/access/access-file.ts';
 import type { RegionContext } from '../context.ts';
 import { buildSettingsEdit } from './data-directory.ts';
 import { getHostFacts, type HostFacts } from '../look/facts.ts';
 import type { Command, Goal } from '../engine/goal.ts';
-import { listProblemsOnNodes, listNodeNames, writeFileCommand } from '../hosts/goals.ts';
-import { reloadCommand } from '../database/standby-goals.ts';
 import { encodeLosslessly } from '../../lib/host/files/lossless-text.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { hashText } from '../../lib/host/files/transfer.ts';

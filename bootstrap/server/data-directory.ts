@@ -1,6 +1,7 @@
-// Names the user of a data directory, and builds the commands that edit its configuration files as that user.
+// Names the user of a data directory, and runs programs and edits of the configuration files as that user.
+import { findUser, execAs } from '../../lib/host/identity.ts';
 import { buildGoalCall, type NodeCall } from '../../lib/host/node-calls/call.ts';
-import type { Argv } from '../../lib/host/processes/exec.ts';
+import type { Argv, Exec } from '../../lib/host/processes/exec.ts';
 
 /** The user of the operating system that owns the data directory and runs PostgreSQL. */
 export const serviceUser = 'postgres';
@@ -19,4 +20,10 @@ export function buildSettingsEdit<Request>(
 ): Readonly<{ run: Argv; input: string }> {
   const { run, input } = buildGoalCall(call, request, user);
   return { run: ['timeout', '60', ...run], input };
+}
+
+/** Returns undefined on a node that still lacks the service user. */
+export async function findServiceExec(exec: Exec): Promise<Exec | undefined> {
+  const user = await findUser(serviceUser, exec);
+  return user && execAs(user, exec);
 }

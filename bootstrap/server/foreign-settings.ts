@@ -1,9 +1,8 @@
 // Classifies the settings that an administrator has written into PostgreSQL's configuration files, or with ALTER
 // SYSTEM. Such settings are called foreign, because they do not come from the region file.
 import { getOwn } from '../../lib/own-property.ts';
-import { parseConfigText } from '../../lib/postgres/settings/config-text.ts';
 import type { RegionContext } from '../context.ts';
-import { formatServerSettings } from './server-settings.ts';
+import { formatServerSettings, parseValues } from './server-settings.ts';
 import type { HostFacts, SettingLine } from '../look/facts.ts';
 import { reservedSettings } from '../../region/file/schema/settings.ts';
 
@@ -56,7 +55,7 @@ export const overridesCfhaConf = ({ data }: HostFacts, { file, last }: SettingLi
 
 export function classifyForeignSettings({ spec, layout }: RegionContext, host: HostFacts): ForeignSettings {
   const lines = listForeignLines(host);
-  const written = new Map(parseConfigText(formatServerSettings(spec, layout)).map(({ name, value }) => [name, value]));
+  const written = parseValues(formatServerSettings(spec, layout));
   const effective = lines.filter(
     (one) =>
       one.error === '' &&

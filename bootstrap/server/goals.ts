@@ -4,9 +4,6 @@ import { getOwn } from '../../lib/own-property.ts';
 import type { RegionContext } from '../context.ts';
 import type { NodeLayout } from '../../region/inventory/node-layout.ts';
 import { executablePath, groupLogDirectory } from '../../region/inventory/paths.ts';
-import { getHostFacts, type Facts, type HostFacts, type PendingSetting, type ServerFacts } from '../look/facts.ts';
-import type { Command, Goal } from '../engine/goal.ts';
-import { formatLogDirectoryRights, formatLogDirectoryRule } from './server-log.ts';
 import {
   requireFiles,
   listFileWrites,
@@ -16,8 +13,12 @@ import {
   listProblemsOnNodes,
   listNodeNames,
   writeFileCommand,
-} from '../hosts/goals.ts';
-import { reloadCommand, isManagedByPacemaker } from '../database/standby-goals.ts';
+} from '../engine/requirements.ts';
+import { getHostFacts, type Facts, type HostFacts, type PendingSetting, type ServerFacts } from '../look/facts.ts';
+import type { Command, Goal } from '../engine/goal.ts';
+import { reloadCommand } from './commands.ts';
+import { formatLogDirectoryRights, formatLogDirectoryRule, listLogrotateFiles } from './server-log.ts';
+import { isManagedByPacemaker } from '../database/standby-goals.ts';
 import { standbyLimitNames, parseIntegerSetting } from '../../lib/postgres/settings/standby-limits.ts';
 import { commentOutCall } from '../../node/data/settings-files.ts';
 import { buildSettingsEdit } from './data-directory.ts';
@@ -133,7 +134,7 @@ export function buildLogDirectoryGoals(context: RegionContext): Goal[] {
 
 /** The goal that logrotate rotates PostgreSQL's log. The goal exists only with `postgres.log.rotate: logrotate`. */
 export function buildLogRotatedGoals(context: RegionContext): Goal[] {
-  const { logFiles } = context;
+  const logFiles = listLogrotateFiles(context.spec, context.layout);
   if (logFiles.length === 0) return [];
   return [
     { id: 'postgres/logrotate', title: 'logrotate rotates the server’s log', ...requireFiles(context, logFiles) },

@@ -1,9 +1,28 @@
-// Gives a log shipper access to PostgreSQL's log: through syslog, or in a directory that a group can read.
+// PostgreSQL's log: its rotation, and the access of a log shipper, through syslog or in a directory that a group can
+// read.
 import { quoted } from '../../lib/host/processes/shell.ts';
 import type { NodeLayout } from '../../region/inventory/node-layout.ts';
-import { groupLogDirectory } from '../../region/inventory/paths.ts';
+import { groupLogDirectory, logrotatePath } from '../../region/inventory/paths.ts';
 import type { RegionSpec } from '../../region/file/schema.ts';
+import { buildWantedFile, type WantedFile } from '../engine/wanted-file.ts';
 import { serviceUser } from './data-directory.ts';
+
+export const logSettings = {
+  postgresql: `# Log files: one for each weekday, overwritten after a week.
+logging_collector = on
+log_filename = 'postgresql-%a.log'
+log_truncate_on_rotation = on
+log_rotation_age = 1d
+log_rotation_size = 0
+`,
+  logrotate: `# One log file, which logrotate renames (${logrotatePath}); then the server opens a new one.
+logging_collector = on
+log_filename = 'postgresql.log'
+log_truncate_on_rotation = off
+log_rotation_age = 0
+log_rotation_size = 0
+`,
+} as const;
 
 /** Returns the lines of cfha.conf for `postgres.log.group` and `postgres.log.syslog`. */
 export function formatLogShippingSettings({ postgres: { log } }: RegionSpec): string {
@@ -39,9 +58,41 @@ export const formatLogDirectoryRule = (group: string): string =>
  * the data directory, as the postmaster does for `pg_ctl logrotate`. With SELinux, logrotate can neither run pg_ctl nor
  * read postmaster.pid.
  */
-export function formatLogReopening({ data }: NodeLayout): string {
+function formatLogReopening({ data }: NodeLayout): string {
   // shellcheck disable=SC3013 -- dash and bash have -ef
   return `grep -Elsz '^postgres: (.*: )?logger *$' /proc/[0-9]*/cmdline | cut -d / -f 3 | while read -r pid; do
       if [ "/proc/$pid/cwd" -ef ${quoted(data)} ]; then kill -USR1 "$pid"; fi
     done`;
+}
+
+/**
+ * Returns the logrotate configuration; none if PostgreSQL rotates its log. copytruncate is not used, because it can
+ * lose lines.
+ */
+export function listLogrotateFiles({ postgres: { log } }: RegionSpec, layout: NodeLayout): WantedFile[] {
+  if (log.rotate !== 'logrotate') return [];
+  const [directory, mode, group] =
+    log.group === undefined ? [`${layout.data}/log`, '0600', 'postgres'] : [groupLogDirectory, '0640', log.group];
+  // shellcheck disable=all -- a file of logrotate
+  const content = `# Written by cfha bootstrap: change the region file, not this one.
+${quoteLogPath(`${directory}/postgresql.log`)} {
+  daily
+  rotate ${log.keep}
+  missingok
+  notifempty
+  compress
+  delaycompress
+  su postgres ${group}
+  create ${mode} postgres ${group}
+  postrotate
+    ${formatLogReopening(layout)}
+  endscript
+}
+`;
+  return [buildWantedFile({ path: logrotatePath, description: 'the log rotation of PostgreSQL', content })];
+}
+
+/** logrotate splits its list of logs at blanks, and then expands each word with glob(3). */
+function quoteLogPath(path: string): string {
+  return /^[\w/.+@-]+$/.test(path) ? path : `"${path.replaceAll(/["\\*?[]/g, '\\$&')}"`;
 }

@@ -1,16 +1,15 @@
-// Creates the content of cfha.conf (PostgreSQL's settings for a region) and of the logrotate configuration.
+// Creates the content of cfha.conf, which has PostgreSQL's settings for a region.
 import { findWalArchive, formatArchiveSettings } from '../backup/archive/files.ts';
-import { quoteConfigValue } from '../../lib/postgres/settings/config-text.ts';
+import { quoteConfigValue, parseConfigText } from '../../lib/postgres/settings/config-text.ts';
 import type { NodeLayout } from '../../region/inventory/node-layout.ts';
-import { groupLogDirectory, logrotatePath } from '../../region/inventory/paths.ts';
 import { formatMemorySettings } from './memory/settings.ts';
 import { manageiqSizes } from '../../region/file/manageiq.ts';
 import type { RegionSpec } from '../../region/file/schema.ts';
-import { formatLogReopening, formatLogShippingSettings } from './server-log.ts';
+import { formatLogShippingSettings, logSettings } from './server-log.ts';
 import { formatTlsSettings } from './tls.ts';
 
 /** Returns the first line of cfha.conf. Bootstrap recognises the data directory of a region by this line. */
-export const formatRegionMarkerLine = (spec: RegionSpec): string => `# cfha region ${spec.region}`;
+const formatRegionMarkerLine = (spec: RegionSpec): string => `# cfha region ${spec.region}`;
 
 /** Returns the name in the first line of cfha.conf, also if an editor has added a byte order mark or blanks. */
 export const parseRegionName = (text: string): string | undefined => /^[^#\n]*# cfha region (\S*)/.exec(text)?.[1];
@@ -77,7 +76,7 @@ hot_standby_feedback = on
 `;
 }
 
-export function formatCrashSettings({ postgres }: RegionSpec): string {
+function formatCrashSettings({ postgres }: RegionSpec): string {
   if (postgres.replication.mode !== 'sync') return '';
   return `# A restart in place would show commits that no standby has, and that a failover would then lose.
 restart_after_crash = off
@@ -85,13 +84,13 @@ restart_after_crash = off
 `;
 }
 
-export const syncfsSettings = `# A crash recovery would otherwise flush each file, which takes minutes with many tables.
+const syncfsSettings = `# A crash recovery would otherwise flush each file, which takes minutes with many tables.
 recovery_init_sync_method = syncfs
 
 `;
 
 /** A segment that ends early keeps its 16 MB unless it is compressed. */
-export function formatArchiveTimeout(spec: RegionSpec): string {
+function formatArchiveTimeout(spec: RegionSpec): string {
   const archive = findWalArchive(spec);
   if (archive === undefined) return '';
   const isCompressed = archive.by === 'repository' || (archive.by === 'cfha' && archive.compression === 'zstd');
@@ -103,51 +102,7 @@ function formatBackupSettings({ backup, pair, postgres: { archive, version = 0 }
   return isIncremental ? '# For incremental backups.\nsummarize_wal = on\n' : '';
 }
 
-const logSettings = {
-  postgresql: `# Log files: one for each weekday, overwritten after a week.
-logging_collector = on
-log_filename = 'postgresql-%a.log'
-log_truncate_on_rotation = on
-log_rotation_age = 1d
-log_rotation_size = 0
-`,
-  logrotate: `# One log file, which logrotate renames (${logrotatePath}); then the server opens a new one.
-logging_collector = on
-log_filename = 'postgresql.log'
-log_truncate_on_rotation = off
-log_rotation_age = 0
-log_rotation_size = 0
-`,
-} as const;
-
-/**
- * Returns the logrotate configuration; none if PostgreSQL rotates its log. copytruncate is not used, because it can
- * lose lines.
- */
-export function listLogrotateFiles({ postgres: { log } }: RegionSpec, layout: NodeLayout) {
-  if (log.rotate !== 'logrotate') return [];
-  const [directory, mode, group] =
-    log.group === undefined ? [`${layout.data}/log`, '0600', 'postgres'] : [groupLogDirectory, '0640', log.group];
-  // shellcheck disable=all -- a file of logrotate
-  const content = `# Written by cfha bootstrap: change the region file, not this one.
-${quoteLogPath(`${directory}/postgresql.log`)} {
-  daily
-  rotate ${log.keep}
-  missingok
-  notifempty
-  compress
-  delaycompress
-  su postgres ${group}
-  create ${mode} postgres ${group}
-  postrotate
-    ${formatLogReopening(layout)}
-  endscript
-}
-`;
-  return [{ path: logrotatePath, mode: '0644', owner: 'root', description: 'the log rotation of PostgreSQL', content }];
-}
-
-/** logrotate splits its list of logs at blanks, and then expands each word with glob(3). */
-function quoteLogPath(path: string): string {
-  return /^[\w/.+@-]+$/.test(path) ? path : `"${path.replaceAll(/["\\*?[]/g, '\\$&')}"`;
+/** Returns the values of a configuration file, by their names. */
+export function parseValues(text: string): ReadonlyMap<string, string> {
+  return new Map(parseConfigText(text).map(({ name, value }) => [name, value]));
 }

@@ -9,8 +9,7 @@ import { defineNodeCall } from '../../lib/host/node-calls/call.ts';
 import type { Argv, Exec } from '../../lib/host/processes/exec.ts';
 import { recordOf } from '../../lib/record-schema.ts';
 import type { RegionContext } from '../context.ts';
-import { serviceUser } from './data-directory.ts';
-import { findServiceExec } from '../preflight/measure/service-exec.ts';
+import { serviceUser, findServiceExec } from './data-directory.ts';
 
 const refusalSchema = z.object({ name: z.string(), error: z.string() });
 type Refusal = z.infer<typeof refusalSchema>;

@@ -7,6 +7,7 @@ import type { NodeLayout } from '../../region/inventory/node-layout.ts';
 import { authorityFilePath, certificateFilePath } from '../../region/inventory/paths.ts';
 import { usesTls, type Node, type RegionSpec } from '../../region/file/schema.ts';
 import { quoteConninfoValue } from '../../lib/postgres/client/conninfo.ts';
+import { buildWantedFile, type WantedFile } from '../engine/wanted-file.ts';
 
 /** Returns the lines of cfha.conf that enable TLS; empty without TLS in the region file. */
 export function formatTlsSettings(spec: RegionSpec, layout: Pick<NodeLayout, 'home'>): string {
@@ -31,11 +32,11 @@ export function formatTlsConninfo(spec: RegionSpec, layout: NodeLayout): string 
 /**
  * Returns ca.pem and server.pem of a node. The content of both files is empty until cfha has issued the certificate.
  */
-export function listTlsFiles({ name }: Node, layout: NodeLayout, certificates: Certificates) {
+export function listTlsFiles({ name }: Node, layout: NodeLayout, certificates: Certificates): WantedFile[] {
   const { ca, pem } = getOwn(certificates, name) ?? { ca: '', pem: '' };
   const common = { mode: '0600', owner: 'postgres', folderMode: '0700' };
   return [
     { ...common, path: authorityFilePath(layout), content: ca, description: 'the certificate of the CA' },
     { ...common, path: certificateFilePath(layout), content: pem, description: 'the node’s certificate and its key' },
-  ];
+  ].map(buildWantedFile);
 }

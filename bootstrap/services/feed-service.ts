@@ -6,6 +6,7 @@ import { feedServiceFiles, feedServiceName } from '../../meta/feed/service.ts';
 import { executablePath } from '../../region/inventory/paths.ts';
 import type { FeedCopy } from '../../region/file/feed-copy.ts';
 import type { RegionSpec } from '../../region/file/schema.ts';
+import { buildWantedFile } from '../engine/wanted-file.ts';
 
 /**
  * The unit contains the hash of the executable, so a new executable changes the unit file, and bootstrap restarts the
@@ -39,11 +40,6 @@ export function listFeedServiceFiles({ feed }: RegionSpec, copy: FeedCopy | unde
   return [
     { path: feedServiceFiles.passwords, mode: '0600', content: copy.passwords, description: 'the feed’s passwords' },
     { path: feedServiceFiles.feed, mode: '0600', content: copy.text, description: 'the copy of the feed file' },
-    {
-      path: unitFilePath(`${feedServiceName}.service`),
-      mode: '0644',
-      content: unit,
-      description: 'the repair service',
-    },
-  ].map((file) => ({ ...file, owner: 'root' }));
+    { path: unitFilePath(`${feedServiceName}.service`), content: unit, description: 'the repair service' },
+  ].map(buildWantedFile);
 }

@@ -12,6 +12,7 @@ import { executablePath } from '../../region/inventory/paths.ts';
 import { manageiqTables } from '../../region/file/manageiq.ts';
 import type { RegionSpec } from '../../region/file/schema.ts';
 import { findWalArchive } from '../backup/archive/files.ts';
+import { buildWantedFile, type WantedFile } from '../engine/wanted-file.ts';
 import { formatWatcherService } from './watcher.ts';
 import { unitFilePath } from '../../lib/host/processes/systemd.ts';
 import { formatUnit, startAtBoot, startWithTimers, type Directives } from '../../lib/host/system-files/unit-text.ts';
@@ -120,66 +121,52 @@ function buildJobSettings(spec: RegionSpec, { data, bindir: programs }: NodeLayo
   };
 }
 
-const buildRootOwnedFile = (path: string, content: string, description: string) => ({
-  path,
-  content,
-  description,
-  mode: '0644',
-  owner: 'root',
-});
-
 /**
  * Returns the units and the settings file of the jobs. The settings contain the hash of the cfha executable. A new
  * executable therefore changes the file, which makes bootstrap restart the maintenance service.
  */
-export function listJobFiles(spec: RegionSpec, layout: NodeLayout, executableHash: string) {
+export function listJobFiles(spec: RegionSpec, layout: NodeLayout, executableHash: string): WantedFile[] {
   const calendars = { backup: 'hourly', scan: `${spec.scan?.hour ?? 0}:00` };
-  const units = jobs
-    .flatMap((job) => (job.key !== 'watcher' && job.key !== 'feed' && isJobWanted(spec, job) ? [job] : []))
-    .flatMap(({ key, unit }) => [
-      buildRootOwnedFile(unitFilePath(`cfha-${key}.service`), jobServiceTexts[key], `the ${key} service`),
-      ...(key === 'maintenance'
-        ? []
-        : [buildRootOwnedFile(unitFilePath(unit), formatTimer(key, calendars[key]), `the ${key} timer`)]),
-    ]);
-  const settings = `${JSON.stringify({ ...buildJobSettings(spec, layout), executableHash }, undefined, 2)}\n`;
-  return units.length === 0
-    ? []
-    : [...units, buildRootOwnedFile(jobSettingsFile, settings, 'the settings of the jobs')];
+  const units = jobs.flatMap((job) => {
+    const { key, unit } = job;
+    if (key === 'watcher' || key === 'feed' || !isJobWanted(spec, job)) return [];
+    const service = {
+      path: unitFilePath(`cfha-${key}.service`),
+      content: jobServiceTexts[key],
+      description: `the ${key} service`,
+    };
+    if (key === 'maintenance') return [service];
+    const timer = formatTimer(key, calendars[key]);
+    return [service, { path: unitFilePath(unit), content: timer, description: `the ${key} timer` }];
+  });
+  if (units.length === 0) return [];
+  const content = `${JSON.stringify({ ...buildJobSettings(spec, layout), executableHash }, undefined, 2)}\n`;
+  return [...units, { path: jobSettingsFile, content, description: 'the settings of the jobs' }].map(buildWantedFile);
 }
 
 /**
  * Returns the systemd unit of `cfha watcher`, the service that shortens failovers; none with `cluster.watcher: false`.
  */
-export function listWatcherFiles(
-  {
-    cluster: {
-      watcher,
-      failover,
-      resources,
-      storage_timeout: storageLimit,
-      warm_standby: warmStandby,
-      reset_connections: resets,
-    },
-    fencing,
-  }: RegionSpec,
-  executableHash: string,
-) {
-  const powerOn = fencing.power_on === 'watcher';
-  const text = formatWatcherService(
-    { failover, resource: resources.postgresql, powerOn, storageLimit, warmStandby, keepConnections: resets === false },
-    executableHash,
-  );
-  return watcher
-    ? [buildRootOwnedFile(unitFilePath(`${watcherName}.service`), text, 'the service of the watcher')]
-    : [];
+export function listWatcherFiles({ cluster, fencing }: RegionSpec, executableHash: string): WantedFile[] {
+  if (!cluster.watcher) return [];
+  const settings = {
+    failover: cluster.failover,
+    resource: cluster.resources.postgresql,
+    powerOn: fencing.power_on === 'watcher',
+    storageLimit: cluster.storage_timeout,
+    warmStandby: cluster.warm_standby,
+    keepConnections: cluster.reset_connections === false,
+  };
+  const path = unitFilePath(`${watcherName}.service`);
+  const content = formatWatcherService(settings, executableHash);
+  return [buildWantedFile({ path, content, description: 'the service of the watcher' })];
 }
 
 /**
  * Returns the file that lists the PgBouncer instances which a planned stop pauses, with their password; none without
  * `poolers`.
  */
-export function listPoolerFiles({ poolers, postgres }: RegionSpec, password: string) {
+export function listPoolerFiles({ poolers, postgres }: RegionSpec, password: string): WantedFile[] {
   if (poolers === undefined) return [];
   const others = poolers.databases === undefined ? postgres.databases.map(({ name }) => name) : [];
   const content: Poolers = {
@@ -188,10 +175,6 @@ export function listPoolerFiles({ poolers, postgres }: RegionSpec, password: str
     databases: poolers.databases ?? [postgres.database.name],
     otherDatabases: others.length === 0 ? undefined : others,
   };
-  return [
-    {
-      ...buildRootOwnedFile(poolersFile, `${JSON.stringify(content)}\n`, 'the poolers and their password'),
-      mode: '0600',
-    },
-  ];
+  const description = 'the poolers and their password';
+  return [buildWantedFile({ path: poolersFile, content: `${JSON.stringify(content)}\n`, mode: '0600', description })];
 }

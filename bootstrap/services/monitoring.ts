@@ -5,6 +5,7 @@ import { monitoringFile } from '../../lib/pacemaker/status-record.ts';
 import { siteStatusUnitName } from '../../lib/pair/site-record.ts';
 import { executablePath } from '../../region/inventory/paths.ts';
 import { listAgentParameters, type RegionSpec } from '../../region/file/schema.ts';
+import { buildWantedFile, type WantedFile } from '../engine/wanted-file.ts';
 
 export const monitoringUnits = ['cfha-serve.service', 'cfha-status.service'];
 
@@ -32,8 +33,8 @@ export function installEndpointArgv(spec: RegionSpec): Argv {
  * options and the hash of the cfha executable. A new option or executable therefore changes the file, which makes
  * bootstrap restart both monitoring units.
  */
-export function listMonitoringFiles(spec: RegionSpec, executableHash: string) {
+export function listMonitoringFiles(spec: RegionSpec, executableHash: string): WantedFile[] {
   if (spec.monitoring === undefined) return [];
   const content = `${JSON.stringify({ pair: spec.pair?.name, events: spec.monitoring.events, installed: [executableHash, ...installEndpointArgv(spec)] })}\n`;
-  return [{ path: monitoringFile, mode: '0600', owner: 'root', description: 'the monitoring settings', content }];
+  return [buildWantedFile({ path: monitoringFile, mode: '0600', description: 'the monitoring settings', content })];
 }

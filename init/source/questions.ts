@@ -2,7 +2,7 @@
 import { isAddress } from '../../lib/host/network/address.ts';
 import { supportedVersions } from '../../lib/postgres/versions.ts';
 import { anyRoleName } from '../../region/file/schema/names.ts';
-import type { Choice } from '../answers/choices.ts';
+import { isNone, type Choice } from '../answers/choices.ts';
 import type { SourceServer } from '../../bootstrap/source/look/survey.ts';
 
 export const sourceQuestions = {
@@ -36,8 +36,6 @@ export const sourceQuestions = {
 
 export type SourceFlags = Readonly<Partial<Record<keyof typeof sourceQuestions, string | undefined>>>;
 
-const meansNone = (answer: string): boolean => /^no(ne)?$/i.test(answer);
-
 /** Parses `[USER@]ADDRESS[:PORT]`. An IPv6 address with a port needs brackets. */
 export function parseServer(text: string): SourceServer | undefined {
   const [, user = 'postgres', place = ''] = /^(?:(.*)@)?(.*)$/.exec(text.trim()) ?? [];
@@ -52,7 +50,7 @@ function parsePlace(place: string): Omit<SourceServer, 'user'> {
 }
 
 export function findServerProblems(answer: string): readonly string[] {
-  if (meansNone(answer) || parseServer(answer) !== undefined) return [];
+  if (isNone(answer) || parseServer(answer) !== undefined) return [];
   return [
     `the existing server needs the form USER@ADDRESS:PORT, with an IP address: ${sourceQuestions.server.example}`,
   ];

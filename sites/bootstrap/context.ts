@@ -1,7 +1,8 @@
 // Builds the input for all goals (desired states) of `cfha sites bootstrap`. To reuse the goals of `cfha bootstrap`,
 // which builds a Pacemaker cluster (a region), the input treats the two sites as two nodes. The input also lists the
 // files that each site and witness needs.
-import { withSizeAndHash, type RegionContext, type WantedFile } from '../../bootstrap/context.ts';
+import type { RegionContext } from '../../bootstrap/context.ts';
+import { buildWantedFile, type WantedFile } from '../../bootstrap/engine/wanted-file.ts';
 import { listManagedJobs } from '../../bootstrap/services/jobs.ts';
 import type { NodeLayout } from '../../region/inventory/node-layout.ts';
 import { executablePath } from '../../region/inventory/paths.ts';
@@ -95,7 +96,7 @@ export function buildPairContext(
 }
 
 function buildRootFile(path: string, content: string, description: string): WantedFile {
-  return withSizeAndHash({ path, content, description, mode: '0600', owner: 'root' });
+  return buildWantedFile({ path, content, description, mode: '0600', owner: 'root' });
 }
 
 export function buildInstallationRecord(files: readonly { readonly sha256: string }[]): WantedFile {
@@ -108,7 +109,7 @@ function buildPassfile({ spec: { postgres }, passwords, layout }: RegionContext)
     { user: postgres.replication.user, password: passwords.replication },
     { user: postgres.database.owner, password: passwords.owner },
   ];
-  return withSizeAndHash({
+  return buildWantedFile({
     path: passfilePath(layout),
     mode: '0600',
     owner: 'postgres',

@@ -2,13 +2,13 @@
 // file adds the findings that only a pair can have, and filters out those that apply only to a Pacemaker cluster (a
 // region).
 import { isDeepStrictEqual } from 'node:util';
+import { listNodeNames } from '../../bootstrap/engine/requirements.ts';
+import type { WantedFile } from '../../bootstrap/engine/wanted-file.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { agentPath } from '../../region/inventory/paths.ts';
 import type { HostFacts } from '../../bootstrap/look/facts.ts';
 import type { Message } from '../../region/messages.ts';
-import { listNodeNames } from '../../bootstrap/hosts/goals.ts';
 import { listNodesWithOtherExecutable } from '../../bootstrap/preflight/findings/executable.ts';
-import type { WantedFile } from '../../bootstrap/context.ts';
 import { parsePairSpec } from '../config/pair-file.ts';
 import type { PairSpec } from '../config/schema.ts';
 import { configFile } from '../config/site-name.ts';

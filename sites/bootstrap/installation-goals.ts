@@ -1,14 +1,10 @@
 // The goals (desired states) of `cfha sites bootstrap` that install the files and start the services of the sites and
 // the witnesses.
+import { isFileUpToDate, listNodeNames, writeFileCommand } from '../../bootstrap/engine/requirements.ts';
 import { serviceUser } from '../../bootstrap/server/data-directory.ts';
 import { executablePath } from '../../region/inventory/paths.ts';
 import type { Command, Goal } from '../../bootstrap/engine/goal.ts';
-import {
-  buildExecutableInstalledGoal,
-  isFileUpToDate,
-  listNodeNames,
-  writeFileCommand,
-} from '../../bootstrap/hosts/goals.ts';
+import { buildExecutableInstalledGoal } from '../../bootstrap/hosts/goals.ts';
 import { hashText } from '../../lib/host/files/transfer.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { ownArchiveMarkFile } from '../archive/records.ts';

@@ -1,10 +1,10 @@
 // The goals for the keys `monitoring`, `backup` and `maintenance` of a sites file. They are a region's, with a pair's
 // roles.
+import { listNodeNames, requireOnEachNode } from '../../bootstrap/engine/requirements.ts';
+import { buildJobsInstalledGoal, buildMonitoringRunningGoals } from '../../bootstrap/services/goals.ts';
 import { listManagedJobs } from '../../bootstrap/services/jobs.ts';
 import type { HostFacts } from '../../bootstrap/look/facts.ts';
 import { buildBackupTakenGoals, listBackupCommands } from '../../bootstrap/backup/first-backup-goal.ts';
-import { buildJobsInstalledGoal } from '../../bootstrap/services/jobs-goal.ts';
-import { buildMonitoringRunningGoals } from '../../bootstrap/services/monitoring-goal.ts';
 import { jobSettingsFile } from '../../lib/jobs/settings.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { monitoringFile } from '../../lib/pacemaker/status-record.ts';
@@ -14,7 +14,6 @@ import type { PairContext } from './context.ts';
 import { getMember, listPrimaries, type MemberFacts, type PairFacts } from './facts.ts';
 import type { Goal } from '../../bootstrap/engine/goal.ts';
 import { executablePath } from '../../region/inventory/paths.ts';
-import { listNodeNames, requireOnEachNode } from '../../bootstrap/hosts/goals.ts';
 
 export function buildSiteMonitoringGoals(context: PairContext): Goal[] {
   const names = { id: 'nodes/monitoring', title: 'the health endpoint and its recorder match the sites file' };

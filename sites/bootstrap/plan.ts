@@ -1,11 +1,12 @@
 // Lists all goals of `cfha sites bootstrap`, in the order in which it reaches them. Most goals up to the SELinux labels
 // are shared with `cfha bootstrap`.
+import { listNodeNames } from '../../bootstrap/engine/requirements.ts';
 import { executablePath } from '../../region/inventory/paths.ts';
 import type { Goal } from '../../bootstrap/engine/goal.ts';
 import { buildAccessWrittenGoal } from '../../bootstrap/server/access-goal.ts';
 import { buildDatabasesPresentGoal } from '../../bootstrap/database/databases-goal.ts';
 import { buildInstanceInitialisedGoal } from '../../bootstrap/database/instance-goal.ts';
-import { buildFirewallConfiguredGoal } from '../../bootstrap/network/goals.ts';
+import { buildFirewallConfiguredGoal, buildRoutesPresentGoal } from '../../bootstrap/network/goals.ts';
 import * as nodes from '../../bootstrap/hosts/goals.ts';
 import * as server from '../../bootstrap/server/goals.ts';
 import * as provision from '../../bootstrap/storage/goals.ts';
@@ -26,7 +27,7 @@ const goalBuilders: readonly GoalBuilder[] = [
   server.buildLogDirectoryGoals,
   buildSiteFirewallGoals,
   buildDistributionUnitGoal,
-  provision.buildRoutesPresentGoals,
+  buildRoutesPresentGoal,
   (context) => provision.buildSiteArchiveMountedGoals(context, 'write'),
   installation.buildArchiveFolderGoals,
   buildFirstInstanceGoal,
@@ -68,7 +69,7 @@ function buildSiteFirewallGoals(context: PairContext): Goal[] {
  */
 function buildMirrorMountedGoals(context: PairContext): Goal[] {
   const run = ['sh', '-c', '"$1" sites archive || [ $? = 3 ]', 'inspect', executablePath] as const;
-  const inspections = nodes.listNodeNames(context).map((on) => ({ on, summary: 'inspect the archives', run }));
+  const inspections = listNodeNames(context).map((on) => ({ on, summary: 'inspect the archives', run }));
   return provision
     .buildSiteArchiveMountedGoals(context, 'read')
     .map((goal) => ({ ...goal, commands: (facts) => [...goal.commands(facts), ...inspections] }));

@@ -1,8 +1,9 @@
 // The goals (desired states) of `cfha sites bootstrap` that start the primary, and make the other site stream from it.
 // No goal promotes, stops or rewinds a server.
+import { listProblemsOnNodes, listNodeNames } from '../../bootstrap/engine/requirements.ts';
+import { reloadCommand } from '../../bootstrap/server/commands.ts';
 import { executablePath } from '../../region/inventory/paths.ts';
 import type { Command, Goal } from '../../bootstrap/engine/goal.ts';
-import { listProblemsOnNodes, listNodeNames } from '../../bootstrap/hosts/goals.ts';
 import { describePendingSettings } from '../../bootstrap/server/goals.ts';
 import { siteNames } from '../config/site-name.ts';
 import { lockFile } from '../paths.ts';
@@ -12,7 +13,6 @@ import { getMember, lacksData, listPrimaries, type PairFacts } from './facts.ts'
 import { serviceUnit } from './paths.ts';
 import { warnOfRejoin } from '../rules/loss/rejoin-warning.ts';
 import { buildGoalCall } from '../../lib/host/node-calls/call.ts';
-import { reloadCommand } from '../../bootstrap/database/standby-goals.ts';
 import { cloneSiteCall, followSiteCall } from './node-steps.ts';
 
 /**

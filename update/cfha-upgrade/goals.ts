@@ -1,5 +1,8 @@
 // The rules of `cfha upgrade-cfha`: the order of the nodes, the desired states (goals) of one node, and the problems
 // that stop the command. The functions here have no side effects.
+import { buildRegionHealthyGoal, findPrimary } from '../../bootstrap/cluster/health-goals.ts';
+import { listNodeNames } from '../../bootstrap/engine/requirements.ts';
+import { buildJobsInstalledGoal, buildMonitoringRunningGoals } from '../../bootstrap/services/goals.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { sumFailCounts } from '../../lib/pacemaker/cib/operations.ts';
 import { readLastFailure } from '../../lib/pacemaker/last-failure.ts';
@@ -7,10 +10,7 @@ import type { RegionContext } from '../../bootstrap/context.ts';
 import { monitoringUnits } from '../../bootstrap/services/monitoring.ts';
 import { findClusterFacts, getHostFacts, type Facts } from '../../bootstrap/look/facts.ts';
 import type { Goal } from '../../bootstrap/engine/goal.ts';
-import { buildJobsInstalledGoal } from '../../bootstrap/services/jobs-goal.ts';
-import { buildMonitoringRunningGoals } from '../../bootstrap/services/monitoring-goal.ts';
-import { buildExecutableInstalledGoal, listNodeNames } from '../../bootstrap/hosts/goals.ts';
-import { buildRegionHealthyGoal, findPrimary } from '../../bootstrap/cluster/health/goals.ts';
+import { buildExecutableInstalledGoal } from '../../bootstrap/hosts/goals.ts';
 import { listNodesWithOtherExecutable } from '../../bootstrap/preflight/findings/executable.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 

@@ -1,13 +1,13 @@
 // cfha upgrade-cfha for a region: the standbys, and then the primary.
 import { reviewFile } from '../../bootstrap/engine/applied/review.ts';
 import type { SideEffects } from '../../bootstrap/engine/goal-loop.ts';
+import { listNodeNames } from '../../bootstrap/engine/requirements.ts';
 import type { ExitCode } from '../../bootstrap/exit-code.ts';
 import type { RegionContext } from '../../bootstrap/context.ts';
 import type { Facts } from '../../bootstrap/look/facts.ts';
 import { checkInstalledExecutables, tryNewExecutable } from '../../bootstrap/hosts/executable/installed-executable.ts';
 import { isServiceKey } from '../../region/file/key-list.ts';
 import type { Message } from '../../region/messages.ts';
-import { listNodeNames } from '../../bootstrap/hosts/goals.ts';
 import { listGoals } from '../../bootstrap/plan.ts';
 import { listHandBuiltClusterFindings, listWrongAgentFindings } from '../../bootstrap/preflight/findings/cluster.ts';
 import type { BootstrapRunContext } from '../../bootstrap/request.ts';

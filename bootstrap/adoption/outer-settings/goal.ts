@@ -4,10 +4,10 @@ import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { listAgentParameters } from '../../../region/file/schema.ts';
 import type { Message } from '../../../region/messages.ts';
 import type { RegionContext } from '../../context.ts';
+import { requireOnEachNode } from '../../engine/requirements.ts';
 import { buildSettingsEdit, serviceUser } from '../../server/data-directory.ts';
 import type { Facts, HostFacts } from '../../look/facts.ts';
 import type { Goal } from '../../engine/goal.ts';
-import { requireOnEachNode } from '../../hosts/goals.ts';
 import { gatherSettingsCall } from './gathering.ts';
 
 const listOuterFiles = ({ outerPaths = {} }: HostFacts): readonly string[] =>

@@ -1,11 +1,5 @@
 // Goals for the WAL archive: its settings on every node, one directory that all nodes share, and the timer that prunes
 // it.
-import { findWalArchive, listArchivePrograms, pruneTimerUnit, type CfhaArchive } from './files.ts';
-import type { RegionContext } from '../../context.ts';
-import { getHostFacts, type Facts } from '../../look/facts.ts';
-import type { Goal } from '../../engine/goal.ts';
-import { executablePath } from '../../../region/inventory/paths.ts';
-import { keepsSystemId } from '../../restore/backup-source.ts';
 import {
   listUnitProblems,
   requireOnEachNode,
@@ -13,8 +7,14 @@ import {
   requireFiles,
   listProblemsOnNodes,
   listNodeNames,
-} from '../../hosts/goals.ts';
-import { asServiceUserArgv } from '../../database/standby-goals.ts';
+} from '../../engine/requirements.ts';
+import { asServiceUserArgv } from '../../server/commands.ts';
+import { findWalArchive, listArchivePrograms, pruneTimerUnit, type CfhaArchive } from './files.ts';
+import type { RegionContext } from '../../context.ts';
+import { getHostFacts, type Facts } from '../../look/facts.ts';
+import type { Goal } from '../../engine/goal.ts';
+import { executablePath } from '../../../region/inventory/paths.ts';
+import { keepsSystemId } from '../../restore/backup-source.ts';
 import { buildRepositoryConfiguredGoal, buildStanzaCreatedGoal } from '../repository/goals.ts';
 
 /** Returns the goals for the WAL archive that must be reached before PostgreSQL starts with archive_mode. */

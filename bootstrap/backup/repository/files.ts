@@ -1,5 +1,6 @@
 // The files that connect a node to a repository. Options: https://pgbackrest.org/configuration.html
 import { formatCommandLine, quoted } from '../../../lib/host/processes/shell.ts';
+import { buildWantedFile, type WantedFile } from '../../engine/wanted-file.ts';
 import { serviceUser } from '../../server/data-directory.ts';
 import type { NodeLayout } from '../../../region/inventory/node-layout.ts';
 import type { Passwords } from '../../../region/file/passwords.ts';
@@ -92,24 +93,15 @@ if [ "$code" -gt 1 ] && [ $(($(date +%s) - started)) -ge 2 ]; then touch -- "$fa
 `;
 
 /** The configuration is the last file, because it puts the CA certificate into use. */
-export function listRepositoryFiles(region: Region, repository: Repository) {
+export function listRepositoryFiles(region: Region, repository: Repository): WantedFile[] {
   const { ca } = getCredentials(region.passwords, repository);
-  const files = [
-    { path: repositoryFiles.ca, content: ca, description: 'the CA certificate of the S3 server' },
-    {
-      path: repositoryFiles.fetcher,
-      content: formatFetcher(region.layout, repository),
-      description: 'the script that fetches WAL from the repository',
-    },
-  ];
+  const fetcher = formatFetcher(region.layout, repository);
+  const config = { content: formatConfiguration(region, repository), mode: '0600', owner: serviceUser };
   return [
-    ...files.filter(({ content }) => content !== '').map((file) => ({ ...file, mode: '0644', owner: 'root' })),
-    {
-      path: repositoryFiles.config,
-      content: formatConfiguration(region, repository),
-      description: 'the settings of pgBackRest, with the key',
-      mode: '0600',
-      owner: serviceUser,
-    },
-  ];
+    { path: repositoryFiles.ca, content: ca, description: 'the CA certificate of the S3 server' },
+    { path: repositoryFiles.fetcher, content: fetcher, description: 'the script that fetches WAL from the repository' },
+    { path: repositoryFiles.config, ...config, description: 'the settings of pgBackRest, with the key' },
+  ]
+    .filter(({ content }) => content !== '')
+    .map(buildWantedFile);
 }

@@ -2,12 +2,8 @@
 import { hashText } from '../../../lib/host/files/transfer.ts';
 import { buildGoalCall } from '../../../lib/host/node-calls/call.ts';
 import { getOwn } from '../../../lib/own-property.ts';
-import { withSizeAndHash, type RegionContext, type WantedFile } from '../../context.ts';
-import { serviceUser } from '../../server/data-directory.ts';
-import { archiveFilePaths, pruneTimerFile, pruneTimerUnit } from '../archive/files.ts';
-import type { Facts, HostFacts } from '../../look/facts.ts';
-import type { Command, Goal } from '../../engine/goal.ts';
-import { asServiceUserArgv } from '../../database/standby-goals.ts';
+import { findPrimary } from '../../cluster/health-goals.ts';
+import type { RegionContext } from '../../context.ts';
 import {
   isFileUpToDate,
   listFileProblems,
@@ -17,8 +13,14 @@ import {
   reloadSystemdCommand,
   requireFiles,
   requireOnEachNode,
-} from '../../hosts/goals.ts';
-import { findPrimary } from '../../cluster/health/goals.ts';
+} from '../../engine/requirements.ts';
+import { buildWantedFile, type WantedFile } from '../../engine/wanted-file.ts';
+import { asServiceUserArgv } from '../../server/commands.ts';
+import { serviceUser } from '../../server/data-directory.ts';
+import { archiveFilePaths, pruneTimerFile, pruneTimerUnit } from '../archive/files.ts';
+import type { Facts, HostFacts } from '../../look/facts.ts';
+import type { Command, Goal } from '../../engine/goal.ts';
+import { archiveHistoriesCall, keepFormerKeyCall } from './calls.ts';
 import { formatConfiguration, formatKeyLine, getCredentials, listRepositoryFiles } from './files.ts';
 import {
   describeRepository,
@@ -27,17 +29,12 @@ import {
   type Repository,
 } from '../../../region/repository/repository.ts';
 import type { RepositoryState } from './state.ts';
-import { archiveHistoriesCall, keepFormerKeyCall } from './node-files.ts';
-
-const listWantedFiles = (context: RegionContext, repository: Repository): readonly WantedFile[] =>
-  listRepositoryFiles(context, repository).map(withSizeAndHash);
 
 function buildProofFile(context: RegionContext, repository: Repository): WantedFile {
   const { ca } = getCredentials(context.passwords, repository);
-  return withSizeAndHash({
+  return buildWantedFile({
     path: repositoryFiles.proof,
     mode: '0600',
-    owner: 'root',
     content: `${hashText(formatConfiguration(context, repository) + ca)}\n`,
     description: 'the record that WAL has reached the repository',
   });
@@ -55,7 +52,7 @@ export function findSeenState(
   repository: Repository,
   host: HostFacts,
 ): RepositoryState | undefined {
-  return listFileProblems(listWantedFiles(context, repository), host).length === 0 ? host.repository : undefined;
+  return listFileProblems(listRepositoryFiles(context, repository), host).length === 0 ? host.repository : undefined;
 }
 
 /** Returns a node that has the region's data, the primary if there is one. */
@@ -67,7 +64,7 @@ export function findInstance({ hosts }: Facts): { readonly node: string; readonl
 }
 
 export function buildRepositoryConfiguredGoal(context: RegionContext, repository: Repository): Goal {
-  const files = listWantedFiles(context, repository);
+  const files = listRepositoryFiles(context, repository);
   const line = formatKeyLine(getCredentials(context.passwords, repository));
   const keepFormerKey = (on: string): Command => ({
     on,

@@ -10,12 +10,12 @@ import { listPasswords } from '../../../region/file/passwords.ts';
 import { findBackupSource, isWrittenByRegion, keepsSystemId, toPlace } from '../../restore/backup-source.ts';
 import type { Inspector } from '../../restore/inspection.ts';
 import { buildViewCommand, describeView, lacksRoutes } from '../../restore/read-only-view.ts';
+import { inspectRepositoryCall } from './calls.ts';
 import { getCredentials } from './files.ts';
 import { findInstance, wasProved } from './goals.ts';
 import { describeRepository, findRepository, type Repository } from '../../../region/repository/repository.ts';
 import { parseRepositoryState, type RepositoryState } from './state.ts';
 import { findMissingFeature, findNeededRelease } from '../../../region/repository/versions.ts';
-import { inspectRepositoryCall } from './inspection.ts';
 
 /** pgBackRest derives its key by a single hash, so a short one can be guessed. */
 const minKeyLength = 16;

@@ -7,19 +7,20 @@ import type { RegionSpec } from '../../../region/file/schema.ts';
 import type { Argv } from '../../../lib/host/processes/exec.ts';
 import { formatLocationRule, isReadersVip } from '../../../lib/pacemaker/placement/readers-vip.ts';
 import { getOwn } from '../../../lib/own-property.ts';
-import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import type { Configuration, ConfiguredResource } from '../../../lib/pacemaker/cib/configuration.ts';
 import type { Values } from '../../../lib/pacemaker/cib/element.ts';
 import type { CibEditor, ResourceOperation } from '../../../lib/pacemaker/pcs.ts';
 import { readMigrationThreshold, parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
 import { parameters, type ParameterDeclaration } from '../../../meta/parameters.ts';
-import type { FencingLevel } from '../../../region/inventory/fence-devices.ts';
 import { findConstraintDifferences } from './constraint-differences.ts';
 import type { DesiredResource, DesiredConfiguration } from './desired-configuration.ts';
 import { isOwnAgent } from '../../../meta/agent-names.ts';
 import { findNvpairDifferences, hasWantedValues, type CibDifference } from './difference.ts';
-import { listFenceOptionsToRemove } from './stale-fence-options.ts';
-import { findFencePlacementDifferences } from './fence-placement-differences.ts';
+import {
+  listFenceOptionsToRemove,
+  findFencePlacementDifferences,
+  findFencingLevelDifferences,
+} from './fence-differences.ts';
 
 /**
  * Returns each difference between the desired and the present Pacemaker configuration, with the pcs commands that
@@ -147,27 +148,6 @@ function describeRestart(resource: DesiredResource): string | undefined {
   // Readers must expect to be disconnected at any time, because their address moves with the lag.
   if (isReadersVip(resource)) return undefined;
   return isVirtualIp(resource) ? `the virtual IP ${resource.id} (which interrupts its connections)` : undefined;
-}
-
-/**
- * Compares one fencing level of a node with the region file. A level with the wrong devices is removed before the
- * correct level is added.
- */
-export function findFencingLevelDifferences(
-  { target, index, devices }: FencingLevel,
-  found: Configuration,
-): CibDifference[] {
-  const there = found.levels.find((level) => isSameNode(level.target, target) && level.index === index);
-  if (there?.devices === devices) return [];
-  return [
-    {
-      descriptions: [`fencing level ${index} of ${target} is ${there?.devices ?? 'not set'}, not ${devices}`],
-      commands: (pcs) => [
-        ...(there === undefined ? [] : [pcs.removeLevel(index, target)]),
-        pcs.addLevel(index, target, devices.split(',')),
-      ],
-    },
-  ];
 }
 
 function findResourceDifferences(wanted: DesiredResource, found: ConfiguredResource | undefined): CibDifference[] {

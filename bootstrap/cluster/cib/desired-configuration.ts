@@ -1,8 +1,12 @@
 // The Pacemaker configuration that a region file describes: properties, resources, constraints and fencing levels.
 import { findAddressFamily } from '../../../lib/host/network/address.ts';
-import { buildReadersMeta, readersStopOperation } from './readers-vip.ts';
 import { formatPreference } from '../../../lib/pacemaker/placement/preference.ts';
-import { listReadersRules, type LocationRule } from '../../../lib/pacemaker/placement/readers-vip.ts';
+import {
+  listReadersRules,
+  maxLagAttribute,
+  readersStickiness,
+  type LocationRule,
+} from '../../../lib/pacemaker/placement/readers-vip.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import type { Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
 import { formatHostMap } from '../../../lib/pacemaker/fencing/host-map.ts';
@@ -184,13 +188,19 @@ function buildVirtualIpResource({ id, address, prefix }: VirtualIp, layout: Node
 }
 
 function listReadersResources(spec: RegionSpec, layout: NodeLayout): DesiredResource[] {
+  // By default, a failed stop fences the node, which may be the primary.
+  const stop = { name: 'stop', interval: '0s', timeout: '20s', 'on-fail': 'block' };
   return listReadersIps(spec).map((vip) => {
     const resource = buildVirtualIpResource(vip, layout);
-    return {
-      ...resource,
-      operations: [...resource.operations, readersStopOperation],
-      meta: buildReadersMeta(vip.maxLagSeconds),
+    const meta = {
+      [maxLagAttribute]: String(vip.maxLagSeconds),
+      'resource-stickiness': readersStickiness,
+      // The priorities of its resources decide which node wins a fencing race.
+      priority: '0',
+      // An interrupted removal leaves the resource disabled.
+      'target-role': 'Started',
     };
+    return { ...resource, operations: [...resource.operations, stop], meta };
   });
 }
 

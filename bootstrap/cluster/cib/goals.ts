@@ -1,12 +1,22 @@
 // Goals for Pacemaker's configuration. pcs changes a copy of the CIB, and only the difference is pushed to the cluster.
 import type { Argv } from '../../../lib/host/processes/exec.ts';
-import { listSurplusReadersVips } from './readers-vip.ts';
+import { isReadersVip } from '../../../lib/pacemaker/placement/readers-vip.ts';
+import type { RegionSpec } from '../../../region/file/schema.ts';
+import { listReadersIps } from '../../../region/inventory/virtual-ips.ts';
+import { firstNodeCommand } from '../../engine/requirements.ts';
+import { findFenceSecretDifferences } from './fence-differences.ts';
 import { getOwn } from '../../../lib/own-property.ts';
-import { emptyConfiguration } from '../../../lib/pacemaker/cib/configuration.ts';
+import type { Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
 import { refreshArgv } from '../../../lib/pacemaker/clone-resource.ts';
 import * as pcs from '../../../lib/pacemaker/pcs.ts';
 import type { RegionContext } from '../../context.ts';
-import { findClusterFacts, findClusterHost, type Facts } from '../../look/facts.ts';
+import {
+  findClusterFacts,
+  findClusterHost,
+  getConfiguration,
+  findPostgresResource,
+  type Facts,
+} from '../../look/facts.ts';
 import { isChanging } from '../../nodes/change.ts';
 import type { CibDifference } from '../cib/difference.ts';
 import type { Command, Goal } from '../../engine/goal.ts';
@@ -18,25 +28,29 @@ import {
   listEditCommands,
   postgresRestartText,
 } from '../cib/configuration-differences.ts';
-import { buildDesiredConfiguration } from '../cib/desired-configuration.ts';
-import { findFenceSecretDifferences } from '../cib/fence-secret-differences.ts';
+import { buildDesiredConfiguration, type DesiredConfiguration } from './desired-configuration.ts';
 import { isOwnAgent } from '../../../meta/agent-names.ts';
 import { findNodeRoleDifferences } from '../cib/role-differences.ts';
+
+/** Returns the configuration of the region file, for the cluster that the facts show. */
+export function getDesiredConfiguration({ spec, layout }: RegionContext, facts: Facts): DesiredConfiguration {
+  return buildDesiredConfiguration(spec, layout, findClusterHost(facts)?.corosync);
+}
 
 /**
  * Returns how Pacemaker's configuration differs from the region file. Without a cluster, the whole desired
  * configuration counts as missing.
  */
 function findConfigurationDifferences(context: RegionContext, facts: Facts): CibDifference[] {
-  const { spec, layout, adoption } = context;
-  const configuration = findClusterFacts(facts)?.configuration ?? emptyConfiguration;
+  const { spec, adoption } = context;
+  const configuration = getConfiguration(facts);
   const all = [
-    ...findCibDifferences(buildDesiredConfiguration(spec, layout, findClusterHost(facts)?.corosync), configuration),
+    ...findCibDifferences(getDesiredConfiguration(context, facts), configuration),
     ...findFenceSecretDifferences(context, configuration),
     ...findDeadtimeDifferences(spec, configuration),
     ...findNodeRoleDifferences(spec, configuration),
   ];
-  const agent = getOwn(configuration.resources, spec.cluster.resources.postgresql)?.agent;
+  const agent = findPostgresResource(spec, facts)?.agent;
   // `cfha adopt` corrects most differences together with the change of the resource agent (see adoption/goals.ts), so
   // these are left out here.
   return adoption === 'adopt' && !isOwnAgent(agent) ? all.filter((one) => !isFixableDuringAdoption(one)) : all;
@@ -45,18 +59,6 @@ function findConfigurationDifferences(context: RegionContext, facts: Facts): Cib
 const selectWithoutRestart = (all: readonly CibDifference[]) => all.filter(({ restarts }) => restarts === undefined);
 const selectWithRestart = (all: readonly CibDifference[]) => all.filter(({ restarts }) => restarts !== undefined);
 const listDescriptions = (all: readonly CibDifference[]) => all.flatMap(({ descriptions }) => descriptions);
-
-/**
- * pcs stops the resource before it deletes it, so the command runs against the cluster and not against a copy of the
- * CIB.
- */
-function deleteResourceCommand({ layout }: RegionContext, id: string): Command {
-  return {
-    on: layout.first.name,
-    summary: `stop and delete ${id}, which disconnects its clients`,
-    run: ['pcs', 'resource', 'delete', id],
-  };
-}
 
 export function buildResourcesConfiguredGoal(context: RegionContext): Goal {
   const open = (facts: Facts) => selectWithoutRestart(findConfigurationDifferences(context, facts));
@@ -70,7 +72,15 @@ export function buildResourcesConfiguredGoal(context: RegionContext): Goal {
         : [...surplus(facts).map((id) => `resource ${id} is not in the region file`), ...listDescriptions(open(facts))],
     effects: (facts) => surplus(facts).map((id) => `${id} is deleted, which disconnects its clients`),
     commands: (facts) => [
-      ...surplus(facts).map((id) => deleteResourceCommand(context, id)),
+      // pcs stops the resource before it deletes it, so this runs against the cluster, not against a copy of the CIB.
+      ...surplus(facts).map((id) =>
+        firstNodeCommand(context, `stop and delete ${id}, which disconnects its clients`, [
+          'pcs',
+          'resource',
+          'delete',
+          id,
+        ]),
+      ),
       ...(open(facts).length === 0 ? [] : listCibUpdateCommands(context, open(facts))),
     ],
   };
@@ -78,11 +88,8 @@ export function buildResourcesConfiguredGoal(context: RegionContext): Goal {
 
 /** The part of `buildResourcesConfiguredGoal` that needs no database. */
 export function buildFencingConfiguredGoal(context: RegionContext): Goal {
-  const open = (facts: Facts): CibDifference[] => {
-    const found = findClusterFacts(facts)?.configuration ?? emptyConfiguration;
-    const wanted = buildDesiredConfiguration(context.spec, context.layout, findClusterHost(facts)?.corosync);
-    return findFencingDifferences(wanted, found);
-  };
+  const open = (facts: Facts) =>
+    findFencingDifferences(getDesiredConfiguration(context, facts), getConfiguration(facts));
   return {
     id: 'cluster/fencing',
     title: 'Pacemaker has the fence device',
@@ -189,4 +196,14 @@ export function listCibDiffCommands(context: RegionContext, facts: Facts): Comma
     ...listCibCopyEditCommands(context, cibCopiesForPlan, findConfigurationDifferences(context, facts)),
     { on: context.layout.first.name, summary: 'print the difference between both CIB files', run: compare },
   ];
+}
+
+/**
+ * Returns the ids of the virtual IPs for readers that bootstrap has created, and that the region file no longer has.
+ */
+function listSurplusReadersVips(spec: RegionSpec, found: Configuration | undefined): readonly string[] {
+  const wanted = listReadersIps(spec).map(({ id }) => id);
+  return Object.entries(found?.resources ?? {}).flatMap(([id, one]) =>
+    isReadersVip(one) && !wanted.includes(id) ? id : [],
+  );
 }

@@ -14,8 +14,8 @@ import {
 } from '../../../region/inventory/fence-devices.ts';
 import { firstWatchdogLevel, type WatchdogLevel } from '../../../region/inventory/watchdog-level.ts';
 import type { RegionSpec } from '../../../region/file/schema.ts';
-import { findFencingLevelDifferences } from './configuration-differences.ts';
 import { findNvpairDifferences, type CibDifference } from './difference.ts';
+import { findFencingLevelDifferences } from './fence-differences.ts';
 
 /**
  * How long a fence device may take, unless its options say otherwise. Pacemaker would wait a minute for an unreachable

@@ -4,13 +4,13 @@
 import * as pcs from '../../../lib/pacemaker/pcs.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import type { RegionContext } from '../../context.ts';
+import { listProblemsOnNodes, listNodeNames, systemctlCommand } from '../../engine/requirements.ts';
 import { sbdUnit } from '../../fencing/sbd/settings.ts';
 import { newDeviceTimeouts } from '../../../region/inventory/quorum-device.ts';
 import { quorumDeviceTimeouts } from '../../../region/inventory/watchdog-level.ts';
 import { getHostFacts, type CorosyncFacts, type Facts, type HostFacts } from '../../look/facts.ts';
 import type { RegionSpec } from '../../../region/file/schema.ts';
 import type { Command, Goal } from '../../engine/goal.ts';
-import { listProblemsOnNodes, listNodeNames } from '../../hosts/goals.ts';
 
 type DeviceContext = RegionContext & { readonly quorum: NonNullable<RegionSpec['quorum']> };
 
@@ -125,8 +125,10 @@ function listCommands(context: DeviceContext, facts: Facts): Command[] {
   };
   return [
     ...(dialect.renewsDeviceCertificate ? nodes.flatMap(renew) : []),
-    ...listNodesToEnable(context, facts).map((on) => unitCommand(on, 'enable')),
-    ...(findDifference(context, facts) === undefined ? nodes.map((on) => unitCommand(on, 'restart')) : [change]),
+    ...listNodesToEnable(context, facts).map((on) => systemctlCommand(on, 'enable', quorumDeviceUnit)),
+    ...(findDifference(context, facts) === undefined
+      ? nodes.map((on) => systemctlCommand(on, 'restart', quorumDeviceUnit))
+      : [change]),
   ];
 }
 
@@ -174,8 +176,4 @@ function authenticateCommand({ quorum: { host, address }, passwords }: DeviceCon
     run: pcs.hostAuthArgv([{ name: host, address }]),
     input: `${passwords.quorum}\n`,
   };
-}
-
-function unitCommand(on: string, verb: 'enable' | 'restart'): Command {
-  return { on, summary: `${verb} ${quorumDeviceUnit}`, run: ['systemctl', verb, quorumDeviceUnit] };
 }

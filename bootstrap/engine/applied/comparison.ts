@@ -1,4 +1,5 @@
 // Compares a region file, its secrets and its certificates with the region's record and its nodes.
+import { X509Certificate } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { resolve } from 'node:path';
@@ -8,14 +9,14 @@ import { realPath } from '../../../lib/host/files/disk.ts';
 import { resolveConfiguredPath } from '../../../lib/host/files/transfer.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
+import { getErrorCode } from '../../../lib/host/system-error.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import type { RegionContext } from '../../context.ts';
-import { settingsFilePath } from '../../../region/inventory/paths.ts';
+import { settingsFilePath, authorityFilePath, certificateFilePath } from '../../../region/inventory/paths.ts';
 import type { Facts } from '../../look/facts.ts';
 import { toMapping } from '../../../region/file/consistency/untyped-values.ts';
 import type { BootstrapRequest, BootstrapRunContext } from '../../request.ts';
 import { listSecrets } from '../secrets.ts';
-import { compareCertificates } from './certificates.ts';
 import type { Difference } from '../../../lib/changes/difference.ts';
 import { compareFiles, nameKey, parseContent } from './file-differences.ts';
 import { readPresentFiles, type PresentFile } from './present-files.ts';
@@ -114,4 +115,34 @@ function compareWithStamp(secret: NamedSecret, stamp: Stamp | undefined, entries
   const salt = entries.at(-1)?.source?.salt;
   if (seal === undefined || salt === undefined) return 'unknown';
   return seal === sealSecret(salt, secret) ? 'same' : 'differs';
+}
+
+export const authorityKey = 'CA certificate';
+
+function describeCertificate(pem: string): string {
+  try {
+    const { serialNumber, validToDate } = new X509Certificate(pem);
+    return `serial …${serialNumber.slice(-12)} until ${validToDate.toISOString().slice(0, 10)}`;
+  } catch (error) {
+    return `unreadable (${getErrorCode(error) ?? 'no reason'})`;
+  }
+}
+
+function describeFile(text: string): string | undefined {
+  return text
+    .match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)
+    ?.map(describeCertificate)
+    .join(', ');
+}
+
+/** Names the certificates that a run would replace. Every client sees a certificate, so its serial is no secret. */
+function compareCertificates({ layout }: RegionContext, files: readonly PresentFile[]): readonly Difference[] {
+  const differences = files.flatMap(({ node, path, present, wanted }) => {
+    if (![authorityFilePath(layout), certificateFilePath(layout)].includes(path)) return [];
+    const before = describeFile(present);
+    const after = describeFile(wanted) ?? 'a new one';
+    const key = path === authorityFilePath(layout) ? authorityKey : `certificate of ${node}`;
+    return before === undefined || before === after ? [] : [[key, { key, before, after }] as const];
+  });
+  return [...new Map(differences).values()];
 }

@@ -23,13 +23,9 @@ export async function readFormerRoles(
  */
 export function listFormerRoles(entries: readonly ChangeEntry[], region: string): readonly WantedRole[] {
   const applied = selectApplications(entries).filter(({ regionFile }) => regionFile !== undefined);
+  const lastComplete = applied.findLastIndex(({ outcome }) => outcome === 'done');
   return applied
-    .slice(
-      Math.max(
-        0,
-        applied.findLastIndex(({ outcome }) => outcome === 'done'),
-      ),
-    )
+    .slice(Math.max(0, lastComplete))
     .map(({ regionFile = '' }) => toMapping(addApplicationKeys(parseContent(regionFile))))
     .filter((file) => file['region'] === region)
     .flatMap((file) => listRolesOf(toMapping(file['postgres'])));

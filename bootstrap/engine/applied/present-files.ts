@@ -2,11 +2,12 @@
 import { findConnectionError, type Hosts } from '../../../lib/host/hosts.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { getOwn } from '../../../lib/own-property.ts';
-import { withSizeAndHash, type RegionContext, type WantedFile } from '../../context.ts';
+import type { RegionContext } from '../../context.ts';
 import type { Facts, HostFacts } from '../../look/facts.ts';
-import { asServiceUserArgv } from '../../database/standby-goals.ts';
 import { listRepositoryFiles } from '../../backup/repository/files.ts';
 import { findRepository } from '../../../region/repository/repository.ts';
+import { asServiceUserArgv } from '../../server/commands.ts';
+import type { WantedFile } from '../wanted-file.ts';
 
 /** What a node has in one place, and what it should have. Both may contain secrets. */
 export type PresentFile = Readonly<{ node: string; path: string; present: string; wanted: string }>;
@@ -21,7 +22,7 @@ function listWantedFiles(context: RegionContext, node: string): readonly WantedF
     ...context.monitoringFiles,
     ...context.jobFiles.filter(({ mode }) => mode !== '0644'),
     ...(getOwn(context.certificateFiles, node) ?? []),
-    ...(repository === undefined ? [] : listRepositoryFiles(context, repository).map(withSizeAndHash)),
+    ...(repository === undefined ? [] : listRepositoryFiles(context, repository)),
   ];
 }
 

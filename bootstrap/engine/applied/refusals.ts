@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs';
 import { formatWorkTime } from '../../../lib/changes/work.ts';
 import type { Message } from '../../../region/messages.ts';
-import { parseRemoval } from '../../nodes/removal-option.ts';
+import { listRemovedNames } from '../../nodes/change.ts';
 import { listSecrets } from '../secrets.ts';
 import type { Comparison, ReviewedRun } from './comparison.ts';
 import { formatDifference, isListKey, type Difference } from '../../../lib/changes/difference.ts';
@@ -40,7 +40,7 @@ function listUndoneValues({ request }: ReviewedRun, { entries, missed, values }:
   const first = unseen.length === entries.length ? unseen[0] : undefined;
   const savedMs = statSync(name, { throwIfNoEntry: false })?.mtimeMs ?? Infinity;
   // --remove is the consent to the loss of its node.
-  const removed = (request.removed ?? []).map((given) => parseRemoval(given).name);
+  const removed = listRemovedNames(request.removed);
   return values
     .filter((wanted) => !removed.some((node) => removesNode(wanted, node)))
     .flatMap((wanted) => findUndoneValue(unseen, wanted) ?? findUndoneStart(first, wanted, savedMs) ?? []);

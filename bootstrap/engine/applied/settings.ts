@@ -1,47 +1,29 @@
 // Compares the present cfha.conf with the next one, and asks a running server which of the changes need a restart.
-import { callNode, type Hosts } from '../../../lib/host/hosts.ts';
-import { formatConninfo } from '../../../lib/postgres/client/conninfo.ts';
-import { parseConfigText } from '../../../lib/postgres/settings/config-text.ts';
+import type { Hosts } from '../../../lib/host/hosts.ts';
 import { spellSetting } from '../../../lib/postgres/settings/values.ts';
 import type { RegionContext } from '../../context.ts';
-import { chosenSettingsHeading } from '../../server/server-settings.ts';
-import { serviceUser } from '../../server/data-directory.ts';
+import { chosenSettingsHeading, parseValues } from '../../server/server-settings.ts';
 import { getHostFacts, type Facts, type HostFacts } from '../../look/facts.ts';
-import { listAgentParameters } from '../../../region/file/schema.ts';
+import { readOwnServer } from '../../server/setting-changes/preflight.ts';
 import { listSecrets } from '../secrets.ts';
 import type { FormerServer } from '../../server/setting-changes/former-server.ts';
 import { predictNodeSettings } from '../../server/setting-changes/prediction.ts';
-import { parseServer, serverSettingsCall } from '../../server/setting-changes/server-reader.ts';
 import type { Difference, ShownDifference } from '../../../lib/changes/difference.ts';
 import type { PresentFile } from './present-files.ts';
 import { hideSetting } from '../../../region/file/public-file.ts';
 
 export type SettingDifference = Omit<ShownDifference, 'key'> & Readonly<{ name: string }>;
 
-const parseSettings = (text: string): ReadonlyMap<string, string> =>
-  new Map(parseConfigText(text).map(({ name, value }) => [name, value]));
-
 /** Returns `postgres.settings` of the file from which this cfha.conf was written. */
 export function parseChosenSettings(text: string): Readonly<Record<string, string>> {
-  return Object.fromEntries(parseSettings(text.split(chosenSettingsHeading)[1] ?? ''));
+  return Object.fromEntries(parseValues(text.split(chosenSettingsHeading)[1] ?? ''));
 }
 
 type Region = Readonly<{ context: RegionContext; hosts: Pick<Hosts, 'run'> }>;
 
-async function askServer(
-  { context: { spec, layout }, hosts }: Region,
-  facts: Facts,
-): Promise<FormerServer | undefined> {
-  const [primary] = Object.entries(facts.hosts).find(([, { server }]) => server.state === 'primary') ?? [];
-  if (primary === undefined) return undefined;
-  const connection = formatConninfo({
-    host: listAgentParameters(spec)['socketdir'] ?? '',
-    port: String(spec.postgres.port),
-  });
-  const request = { bindir: layout.bindir, connection, password: '' };
-  return parseServer(
-    await callNode(hosts, { on: primary, user: serviceUser, seconds: 600 }, serverSettingsCall, request),
-  );
+async function askServer(region: Region, facts: Facts): Promise<FormerServer | undefined> {
+  const [host] = Object.entries(facts.hosts).find(([, { server }]) => server.state === 'primary') ?? [];
+  return host === undefined ? undefined : readOwnServer({ ...region, host });
 }
 
 /** `file`: a cfha.conf that differs. */
@@ -51,7 +33,7 @@ export async function compareSettings(
   file: PresentFile,
 ): Promise<readonly SettingDifference[]> {
   const { context } = region;
-  const [former, next] = [parseSettings(file.present), parseSettings(file.wanted)];
+  const [former, next] = [parseValues(file.present), parseValues(file.wanted)];
   const names = [...new Set([...next.keys(), ...former.keys()])].filter((name) => former.get(name) !== next.get(name));
   const server = names.length === 0 ? undefined : await askServer(region, facts);
   const predicted = predictNodeSettings(context, getHostFacts(facts, file.node));

@@ -9,12 +9,8 @@ export type Undone = Readonly<{ entry: ChangeEntry; wanted: Difference; made: Di
 /** Returns the entries that have applied a file, since the region was last built. */
 export function selectApplications(entries: readonly ChangeEntry[]): readonly ChangeEntry[] {
   const all = entries.filter(({ source }) => source !== undefined);
-  return all.slice(
-    Math.max(
-      0,
-      all.findLastIndex(({ source }) => source?.first !== undefined),
-    ),
-  );
+  const start = all.findLastIndex(({ source }) => source?.first !== undefined);
+  return all.slice(Math.max(0, start));
 }
 
 /**

@@ -1,6 +1,29 @@
-// The line that a run prints for a goal.
+// The line that a run prints for a goal, with its number. Pure.
 import type { GoalState } from '../goal-loop.ts';
-import type { StepNumber } from './step-counter.ts';
+
+export type StepNumber = Readonly<{ n: number; of: number }>;
+
+export type StepCounter = Readonly<{
+  expect: (ids: readonly string[]) => void;
+  /** Returns undefined for a goal that the plan did not have. */
+  take: (id: string) => StepNumber | undefined;
+}>;
+
+/** The goals of the plan count, so the counter neither jumps nor starts again. */
+export function createStepCounter(): StepCounter {
+  const open = new Set<string>();
+  let n = 0;
+  return {
+    expect: (ids) => {
+      for (const id of ids) open.add(id);
+    },
+    take: (id) => {
+      if (!open.delete(id)) return undefined;
+      n += 1;
+      return { n, of: n + open.size };
+    },
+  };
+}
 
 /**
  * `step`: undefined for a goal that the plan did not have. `isPart`: the goal belongs to one that has its line already.

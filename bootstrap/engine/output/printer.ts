@@ -7,7 +7,14 @@ import { printedStateNames, type GoalState, type GoalProgress } from '../goal-lo
 import { isPreflightWarningCode, formatMessage, type Message } from '../../../region/messages.ts';
 import { formatProblemReport, type Problem } from '../../../lib/config-file/yaml-file.ts';
 import { createActivity, type ActivityOutput } from './activity.ts';
-import { describeWork, formatGoalLine, hasGoalLine, type GoalPlace } from './goal-line.ts';
+import {
+  describeWork,
+  formatGoalLine,
+  hasGoalLine,
+  createStepCounter,
+  type GoalPlace,
+  type StepNumber,
+} from './goal-line.ts';
 import {
   formatFindings,
   formatOverview,
@@ -17,7 +24,6 @@ import {
   type PlannedGoal,
   type RegionAge,
 } from './plan-text.ts';
-import { createStepCounter, type StepNumber } from './step-counter.ts';
 import { formatNotes, formatRepeatedNotes, mergeNodeLines, type Notes } from './short-text.ts';
 
 export type PrinterOutput = ActivityOutput & {

@@ -1,12 +1,27 @@
-// The goals of `fencing.sbd`. Both goals precede the cluster's first start, because sbd can start only together with
-// Corosync.
+// The goals of `fencing.sbd`, and the delay at boot that any sbd needs. They precede the cluster's first start, because
+// sbd can start only together with Corosync.
+import { formatUnit, type Directives } from '../../../lib/host/system-files/unit-text.ts';
 import { getOwn } from '../../../lib/own-property.ts';
-import { withSizeAndHash, type RegionContext, type WantedFile } from '../../context.ts';
+import { joinDelayDropInPath } from '../../../region/inventory/paths.ts';
+import { findStartDelaySeconds, findDiskFencingSeconds } from '../../../region/inventory/watchdog-level.ts';
+import type { RegionContext } from '../../context.ts';
+import {
+  listProblemsOnNodes,
+  listNodeNames,
+  writeFileCommand,
+  requireRepairs,
+  listFileProblems,
+  systemctlCommand,
+  requireFiles,
+  reloadSystemdCommand,
+  requireOnEachNode,
+  type Repair,
+} from '../../engine/requirements.ts';
+import { buildWantedFile, type WantedFile } from '../../engine/wanted-file.ts';
 import { formatSbdSettings, sbdSettingsPath, sbdUnit, withSbdSettingsCopy } from './settings.ts';
 import { getHostFacts, type Facts } from '../../look/facts.ts';
 import { calculateMessageWait, type SbdSpec } from '../../../region/file/schema/fencing.ts';
 import type { Command, Goal } from '../../engine/goal.ts';
-import { isFileUpToDate, listProblemsOnNodes, listNodeNames, writeFileCommand } from '../../hosts/goals.ts';
 import { buildGoalCall } from '../../../lib/host/node-calls/call.ts';
 import { createSbdDiskCall } from './disk.ts';
 
@@ -20,8 +35,7 @@ export const buildSbdSettingsFile = (context: RegionContext, sbd: SbdSpec, node:
   describeSbdFile(context, formatSbdSettings(sbd, node));
 
 export function describeSbdFile({ layout }: RegionContext, content: string): WantedFile {
-  const file = { path: sbdSettingsPath(layout), mode: '0644', owner: 'root', description: 'the settings of sbd' };
-  return withSizeAndHash({ ...file, content });
+  return buildWantedFile({ path: sbdSettingsPath(layout), content, description: 'the settings of sbd' });
 }
 
 export function writeSbdFileCommand(on: string, file: WantedFile): Command {
@@ -69,22 +83,70 @@ function buildDisksSharedGoal(context: RegionContext, sbd: SbdSpec): Goal {
  * disables sbd.
  */
 function buildServiceEnabledGoal(context: RegionContext, sbd: SbdSpec): Goal {
-  const all = listNodeNames(context);
-  const listSteps = (facts: Facts, on: string): { lack: string; command: Command }[] => {
-    const host = getHostFacts(facts, on);
-    const file = buildSbdSettingsFile(context, sbd, on);
-    const enable: Command = { on, summary: `enable ${sbdUnit}`, run: ['systemctl', 'enable', sbdUnit] };
-    return [
-      ...(isFileUpToDate(file, host)
-        ? []
-        : [{ lack: `${file.path} is missing or differs`, command: writeSbdFileCommand(on, file) }]),
-      ...(host.units[sbdUnit]?.enabled === true ? [] : [{ lack: `${sbdUnit} is not enabled`, command: enable }]),
-    ];
-  };
   return {
     id: 'fencing/sbd',
     title: 'sbd starts with Corosync on all nodes',
-    lacks: (facts) => listProblemsOnNodes(all, facts, (_, node) => listSteps(facts, node).map(({ lack }) => lack)),
-    commands: (facts) => all.flatMap((node) => listSteps(facts, node).map(({ command }) => command)),
+    ...requireRepairs(context, (host, on) => {
+      const file = buildSbdSettingsFile(context, sbd, on);
+      const repairs: Repair[] = listFileProblems([file], host).map((lack) => ({
+        lack,
+        ...writeSbdFileCommand(on, file),
+      }));
+      if (host.units[sbdUnit]?.enabled !== true)
+        repairs.push({ lack: `${sbdUnit} is not enabled`, ...systemctlCommand(on, 'enable', sbdUnit) });
+      return repairs;
+    }),
+  };
+}
+
+/**
+ * The goal that Corosync starts as late as sbd lets Pacemaker start. A fenced node that boots quickly would otherwise
+ * be a member without Pacemaker. The cluster waits for the probes of such a "pending" node before it starts the virtual
+ * IP or promotes a standby.
+ */
+export function buildJoinDelayGoal(context: RegionContext): Goal {
+  const seconds = findStartDelaySeconds(context.spec);
+  if (seconds === undefined) return buildNoDelayGoal(context);
+  const afterBoot = findDiskFencingSeconds(context.spec);
+  const content = formatUnit({
+    comment: 'Written by cfha: Corosync waits as long as sbd does, so that a fenced node cannot hold up the failover.',
+    Service: [
+      { ExecStartPre: `/bin/sleep ${seconds}` },
+      ...(afterBoot === undefined ? [] : [waitForUptime(afterBoot)]),
+    ],
+  });
+  const file = buildWantedFile({ path: joinDelayDropInPath, content, description: 'the delay of Corosync' });
+  return {
+    id: 'fencing/join-delay',
+    title: `a node that boots stays out of the cluster for ${afterBoot ?? seconds} s, until its fencing has ended`,
+    ...requireFiles(context, [file], reloadSystemdCommand),
+  };
+}
+
+const systemdStartSeconds = 90;
+
+/**
+ * Pacemaker stops for good on a node that hears of its own fencing, and with a shared disk sbd does not reset it. The
+ * wait counts from the boot, so it adds nothing to a later `pcs cluster start`, which gives up after 60 s.
+ */
+function waitForUptime(seconds: number): Directives {
+  return {
+    ExecStartPre: ['/bin/sh', '-c', `until [ "$(cut -d. -f1 /proc/uptime)" -ge ${seconds} ]; do sleep 1; done`],
+    TimeoutStartSec: seconds + systemdStartSeconds,
+  };
+}
+
+function buildNoDelayGoal(context: RegionContext): Goal {
+  return {
+    id: 'fencing/join-delay',
+    title: 'without sbd, Corosync starts without a delay',
+    ...requireOnEachNode(
+      context,
+      ({ files }) => (files[joinDelayDropInPath] === undefined ? [] : [`${joinDelayDropInPath} is left over`]),
+      (_, on) => [
+        { on, summary: `remove ${joinDelayDropInPath}`, run: ['rm', '-f', '--', joinDelayDropInPath] },
+        reloadSystemdCommand(on),
+      ],
+    ),
   };
 }

@@ -1,24 +1,24 @@
 // The goals of `fencing.watchdog`. Pacemaker may rely on the watchdogs only while sbd runs on every node. So the level
 // is added after the last node has sbd, and is removed before the first node's sbd changes.
-import { emptyConfiguration } from '../../../lib/pacemaker/cib/configuration.ts';
+import { buildGoalCall } from '../../../lib/host/node-calls/call.ts';
 import { isWatchdogFencingEnabled } from '../../../lib/pacemaker/cib/values.ts';
+import { attributes } from '../../../meta/attributes.ts';
+import { findPrimary } from '../../cluster/health-goals.ts';
 import type { RegionContext } from '../../context.ts';
-import { formatDisklessSbdSettings, sbdUnit } from './settings.ts';
+import { isFileUpToDate, listNodeNames, systemctlCommand } from '../../engine/requirements.ts';
+import { sbdRestartCall, awaitStreamingCall } from './restart-call.ts';
+import { formatDisklessSbdSettings, sbdUnit, sbdSettingsPath, withSbdSettingsCopy } from './settings.ts';
 import { executablePath } from '../../../region/inventory/paths.ts';
 import { findWatchdogLevel, type WatchdogLevel } from '../../../region/inventory/watchdog-level.ts';
-import { findClusterFacts, getHostFacts, type Facts, type HostFacts } from '../../look/facts.ts';
+import { getHostFacts, getConfiguration, type Facts, type HostFacts } from '../../look/facts.ts';
 import { findWatchdogDifferences, findWatchdogRemains } from '../../cluster/cib/watchdog-differences.ts';
 import type { Command, Goal } from '../../engine/goal.ts';
 import { isRegionCluster } from '../../cluster/goals.ts';
 import { listCibUpdateCommands } from '../../cluster/cib/goals.ts';
-import { isFileUpToDate, listNodeNames } from '../../hosts/goals.ts';
-import { findPrimary } from '../../cluster/health/goals.ts';
 import { hasSlowQuorumDevice, listDeviceAddCommands } from '../../cluster/corosync/quorum-device-goals.ts';
-import { listSbdRestartCommands } from './restart-commands.ts';
 import { describeSbdFile, writeSbdFileCommand } from './goals.ts';
 
 const getSbdState = ({ units }: HostFacts) => units[sbdUnit] ?? { active: false, enabled: false };
-const getConfiguration = (facts: Facts) => findClusterFacts(facts)?.configuration ?? emptyConfiguration;
 
 const runsCluster = (context: RegionContext, { corosync, units }: HostFacts): boolean =>
   isRegionCluster(context, corosync) && units['corosync.service']?.active === true;
@@ -53,13 +53,12 @@ export function buildWatchdogPreparedGoals(context: RegionContext): Goal[] {
   const listCommands = (host: HostFacts, on: string): Command[] => {
     const file = describeSbdFile(context, formatDisklessSbdSettings(level, on));
     const { active, enabled } = getSbdState(host);
-    const turn = (verb: string): Command => ({ on, summary: `${verb} ${sbdUnit}`, run: ['systemctl', verb, sbdUnit] });
-    const enabling = enabled ? [] : [turn('enable')];
+    const enabling = enabled ? [] : [systemctlCommand(on, 'enable', sbdUnit)];
     if (isFileUpToDate(file, host)) return enabling;
     if (active) return [];
     if (!runsCluster(context, host) && suitsSbd(host)) return [writeSbdFileCommand(on, file), ...enabling];
     // Debian's package enables sbd, which would start with the package's settings after a reboot.
-    return enabled ? [turn('disable')] : [];
+    return enabled ? [systemctlCommand(on, 'disable', sbdUnit)] : [];
   };
   const commands = (facts: Facts) => listNodeNames(context).flatMap((on) => listCommands(getHostFacts(facts, on), on));
   return [
@@ -109,6 +108,30 @@ function listNodesToRestart(context: RegionContext, facts: Facts): string[] {
 
 const describeRestarts = (context: RegionContext, facts: Facts): string[] =>
   listNodesToRestart(context, facts).map((name) => `the cluster on ${name}`);
+
+/**
+ * Returns the commands that restart the cluster on a standby's node, because sbd starts and stops only together with
+ * Corosync. With empty `settings` the node returns without sbd.
+ */
+function listSbdRestartCommands({ spec, layout }: RegionContext, on: string, settings: string): Command[] {
+  const file = sbdSettingsPath(layout);
+  const status = attributes.status.name(spec.cluster.resources.postgresql);
+  const delay = attributes.replayDelay.name(spec.cluster.resources.postgresql);
+  const { run, input } = buildGoalCall(sbdRestartCall, { file, settings });
+  return [
+    {
+      on,
+      summary: `restart the cluster ${settings === '' ? 'without' : 'with'} sbd`,
+      run: withSbdSettingsCopy(file, run),
+      input,
+    },
+    {
+      on,
+      summary: 'wait until PostgreSQL streams',
+      ...buildGoalCall(awaitStreamingCall, { status, delay, mode: spec.postgres.replication.mode }),
+    },
+  ];
+}
 
 function buildDaemonsGoal(context: RegionContext, level: WatchdogLevel | undefined): Goal {
   const listNodeCommands = (facts: Facts, on: string): Command[] => [

@@ -8,7 +8,7 @@ import { executablePath } from '../../../region/inventory/paths.ts';
 import type { Message } from '../../../region/messages.ts';
 import { listExecutableFindings, listNodesWithOtherExecutable } from '../../preflight/findings/executable.ts';
 import type { Facts } from '../../look/facts.ts';
-import { installedVersionCall } from './installed-version.ts';
+import { installedVersionCall } from './calls.ts';
 
 /**
  * Returns the findings about each node whose installed cfha differs from the executable that this run would install.

@@ -4,27 +4,18 @@ import { formatNodeSlotName, isSameNode } from '../../../lib/pacemaker/node-name
 import { formatReaders, parseReaders, readersAttribute } from '../../../lib/pacemaker/node-roles.ts';
 import { isSynchronousStatus } from '../../../meta/attributes.ts';
 import { executablePath } from '../../../region/inventory/paths.ts';
-import { findClusterFacts, getHostFacts, type Facts } from '../../look/facts.ts';
+import { findPrimary } from '../../cluster/health-goals.ts';
+import { lackUnless } from '../../engine/requirements.ts';
+import { findClusterFacts, getHostFacts, findPostgresResource, type Facts } from '../../look/facts.ts';
 import type { Goal } from '../../engine/goal.ts';
-import { buildJobsInstalledGoal } from '../../services/jobs-goal.ts';
-import { buildMonitoringRunningGoals } from '../../services/monitoring-goal.ts';
+import { buildJobsInstalledGoal, buildMonitoringRunningGoals } from '../../services/goals.ts';
 import { buildExecutableInstalledGoal } from '../../hosts/goals.ts';
-import { findPrimary } from '../../cluster/health/goals.ts';
-import {
-  buildStreamingGoal,
-  lackUnless,
-  readDataStatus,
-  selectNodes,
-  uninterruptedArgv,
-  type StepContext,
-} from './step.ts';
-import { buildRolesGoal } from './roles.ts';
+import { buildRolesGoal } from './configuration.ts';
+import { buildStreamingGoal, readDataStatus, selectNodes, uninterruptedArgv, type StepContext } from './step.ts';
 
 export function listHandoverGoals(step: StepContext): Goal[] {
-  const staying = selectNodes(
-    step.others,
-    step.change.wanted.nodes.map(({ name }) => name),
-  );
+  const wanted = step.change.wanted.nodes.map(({ name }) => name);
+  const staying = selectNodes(step.others, wanted);
   const successors = staying.spec.nodes.filter(({ role }) => role !== 'reader').map(({ name }) => name);
   return [
     buildExecutableInstalledGoal(step.others),
@@ -74,8 +65,7 @@ export function mayBeAwaited(step: StepContext, facts: Facts): boolean {
 function buildAsynchronousGoal(step: StepContext): Goal {
   const { node, on, all } = step;
   const resource = all.spec.cluster.resources.postgresql;
-  const findReaders = (facts: Facts) =>
-    parseReaders(getOwn(findClusterFacts(facts)?.configuration.resources, resource)?.meta);
+  const findReaders = (facts: Facts) => parseReaders(findPostgresResource(all.spec, facts)?.meta);
   return {
     id: 'asynchronous',
     title: `no commit waits for ${node}`,
@@ -90,13 +80,8 @@ function buildAsynchronousGoal(step: StepContext): Goal {
       const readers = formatReaders(new Map([[node.toLowerCase(), { delaySeconds: 0 }], ...findReaders(facts)]));
       // Without --force, crm_resource would set the attribute on the clone.
       const setting = [`--set-parameter=${readersAttribute}`, `--parameter-value=${readers}`];
-      return [
-        {
-          on,
-          summary: `make ${node} a reader`,
-          run: ['crm_resource', `--resource=${resource}`, '--meta', '--force', ...setting],
-        },
-      ];
+      const run = ['crm_resource', `--resource=${resource}`, '--meta', '--force', ...setting] as const;
+      return [{ on, summary: `make ${node} a reader`, run }];
     },
   };
 }

@@ -6,48 +6,42 @@ import { getOwn } from '../../../lib/own-property.ts';
 import { writeAttributeArgv } from '../../../lib/pacemaker/attributes.ts';
 import { deleteConstraintArgv } from '../../../lib/pacemaker/cib/temporary-ban.ts';
 import { formatNodeChangeId } from '../../../lib/pacemaker/node-change.ts';
-import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
-import { hostAuthArgv, nodeAddArgv } from '../../../lib/pacemaker/pcs.ts';
+import { nodeAddArgv } from '../../../lib/pacemaker/pcs.ts';
 import { attributes } from '../../../meta/attributes.ts';
+import { buildCorosyncTimeoutsGoal } from '../../cluster/corosync/goals.ts';
+import { findPrimary } from '../../cluster/health-goals.ts';
 import type { RegionContext } from '../../context.ts';
+import { listNodeNames, lackUnless, requireRepairs } from '../../engine/requirements.ts';
 import { moveHostCall } from '../../hosts/hosts-file.ts';
 import { listCorosyncTimeouts } from '../../../region/inventory/corosync-timeouts.ts';
 import { removalMarkerPath } from '../../../region/inventory/paths.ts';
 import { findReplicationAddress } from '../../../region/inventory/virtual-ips.ts';
-import { findClusterFacts, getHostFacts, type Facts, type HostFacts } from '../../look/facts.ts';
+import { findClusterFacts, getHostFacts, findClusterNode, type Facts, type HostFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../../engine/goal.ts';
 import { buildAccessWrittenGoal } from '../../server/access-goal.ts';
-import {
-  buildCorosyncTimeoutsGoal,
-  buildNodesAuthenticatedGoal,
-  listHaclusterLoginCommands,
-} from '../../cluster/goals.ts';
+import { buildNodesAuthenticatedGoal, buildPcsdRunningGoal, listAuthenticationCommands } from '../../cluster/goals.ts';
 import { buildQuorumDevicePresentGoals } from '../../cluster/corosync/quorum-device-goals.ts';
 import { listBaseBackupCommands } from '../../database/standby-goals.ts';
 import { buildFirewallConfiguredGoal } from '../../network/goals.ts';
+import { buildExecutableInstalledGoal, buildPasswordFilesInstalledGoal } from '../../hosts/goals.ts';
 import {
-  buildExecutableInstalledGoal,
-  buildPasswordFilesInstalledGoal,
-  buildPcsdRunningGoal,
-  listNodeNames,
-  requireOnEachNode,
-} from '../../hosts/goals.ts';
-import { findPrimary } from '../../cluster/health/goals.ts';
+  buildFenceableGoal,
+  buildFencingLevelsGoal,
+  listFencePasswordCopies,
+  buildRolesGoal,
+} from './configuration.ts';
 import { removeCibCommand } from './replacement.ts';
 import { listGoals } from '../../plan.ts';
 import { findByName, hasOtherAddress, includesNode, isChanging, isPresent } from '../change.ts';
-import { buildFenceableGoal, buildFencingLevelsGoal, listFencePasswordCopies } from './fencing.ts';
 import { buildNodeListGoal, readNodeList } from './node-list.ts';
 import {
   buildBannedGoal,
   buildStreamingGoal,
-  lackUnless,
   readDataStatus,
   selectNodes,
   uninterruptedArgv,
   type StepContext,
 } from './step.ts';
-import { buildRolesGoal } from './roles.ts';
 import { buildArchiveGoalsBeforeInstance } from '../../backup/archive/goals.ts';
 import { listPurgeCommands } from './purge.ts';
 
@@ -112,32 +106,23 @@ function listPreparationGoals({ node, all }: StepContext): Goal[] {
       name: findPrimary(all, facts) ?? all.layout.first.name,
       address: findReplicationAddress(all.spec),
     });
+  const end = goals.findIndex(({ id }) => id === 'cluster/configured');
   return goals
-    .slice(
-      0,
-      goals.findIndex(({ id }) => id === 'cluster/configured'),
-    )
+    .slice(0, end)
     .map((goal) => (goal.id === 'replacement/cloned' ? { ...goal, id: 'cloned', commands } : goal));
 }
 
 function buildAddressesKnownGoal(context: RegionContext): Goal {
-  const listUnknown = ({ names }: HostFacts, host: string) =>
-    context.spec.nodes.filter(({ name, address }) => {
-      const found = getOwn(names, name) ?? [];
-      return !found.includes(address) && !(name === host && found.some(isLoopback));
-    });
   return {
     id: 'names',
     title: 'the names of the nodes resolve to the addresses of the region file',
-    ...requireOnEachNode(
-      context,
-      (host, on) => listUnknown(host, on).map(({ name, address }) => `${name} does not resolve to ${address}`),
-      (host, on) =>
-        listUnknown(host, on).map(({ name, address }) => ({
-          on,
-          summary: `set ${name} in /etc/hosts`,
-          ...buildGoalCall(moveHostCall, { address, name }),
-        })),
+    ...requireRepairs(context, ({ names }, on) =>
+      context.spec.nodes.flatMap(({ name, address }) => {
+        const found = getOwn(names, name) ?? [];
+        if (found.includes(address) || (name === on && found.some(isLoopback))) return [];
+        const call = buildGoalCall(moveHostCall, { address, name });
+        return { lack: `${name} does not resolve to ${address}`, summary: `set ${name} in /etc/hosts`, ...call };
+      }),
     ),
   };
 }
@@ -156,8 +141,7 @@ function buildMemberGoal(step: StepContext): Goal {
     },
     ...listPurgeCommands(step),
     ...listFencePasswordCopies(step),
-    ...listHaclusterLoginCommands(all, node),
-    { on, summary: `authenticate ${node}`, run: hostAuthArgv(nodes), input: `${all.hacluster}\n` },
+    ...listAuthenticationCommands(all, on, nodes, node),
     // One command raises the expected votes and starts the node. In between, the loss of a node could cost the quorum.
     { on, summary: `add ${node} to the cluster, and start it`, run: uninterruptedArgv(...nodeAddArgv(nodes)) },
   ];
@@ -165,11 +149,7 @@ function buildMemberGoal(step: StepContext): Goal {
     id: 'member',
     title: `${node} is online in the cluster`,
     withinSeconds: 180,
-    lacks: (facts) =>
-      lackUnless(
-        findValueForNode(findClusterFacts(facts)?.status.nodes, node)?.online === true,
-        `${node} is not online`,
-      ),
+    lacks: (facts) => lackUnless(findClusterNode(facts, node)?.online === true, `${node} is not online`),
     commands: (facts) => (isAdded(getHostFacts(facts, on)) ? [] : commands),
   };
 }

@@ -3,22 +3,24 @@
 import { formatNodeChangeId } from '../../../lib/pacemaker/node-change.ts';
 import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import { nodeRemoveArgv } from '../../../lib/pacemaker/pcs.ts';
-import { findClusterFacts, getHostFacts, type Facts, type HostFacts } from '../../look/facts.ts';
+import { removalMarkerPath } from '../../../region/inventory/paths.ts';
+import { repositoryFiles, withdrawAccessArgv } from '../../../region/repository/repository.ts';
+import { archiveFilePaths } from '../../backup/archive/files.ts';
+import { findPrimary } from '../../cluster/health-goals.ts';
+import type { RegionContext } from '../../context.ts';
+import { listNodeNames, listProblemsOnNodes, requireOnEachNode, lackUnless } from '../../engine/requirements.ts';
+import { findClusterFacts, getHostFacts, findClusterNode, type Facts, type HostFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../../engine/goal.ts';
-import { buildNodesAuthenticatedGoal, buildNodesOnlineGoal } from '../../cluster/goals.ts';
-import { runSqlArgv } from '../../database/standby-goals.ts';
-import { buildPcsdRunningGoal, listNodeNames, listProblemsOnNodes, requireOnEachNode } from '../../hosts/goals.ts';
-import { findPrimary } from '../../cluster/health/goals.ts';
-import { listAgentParameters } from '../../../region/file/schema.ts';
+import { buildNodesAuthenticatedGoal, buildNodesOnlineGoal, buildPcsdRunningGoal } from '../../cluster/goals.ts';
+import { runSqlArgv } from '../../server/commands.ts';
+import { jobFilePaths } from '../../services/jobs.ts';
 import { findByName, includesNode, isChanging, isPresent } from '../change.ts';
-import { listDeviceRemovals } from './fencing.ts';
+import { listDeviceRemovals } from './configuration.ts';
 import { buildNodeListGoal, readNodeList } from './node-list.ts';
-import { stopClusterCall } from '../retirement.ts';
-import { buildRetiredGoal } from './retirement.ts';
+import { stopClusterCall, retireCall } from '../retirement.ts';
 import {
   buildBannedGoal,
   buildUninterruptedCall,
-  lackUnless,
   readDataStatus,
   uninterruptedArgv,
   type StepContext,
@@ -48,8 +50,7 @@ export function listLeaveGoals(step: StepContext): Goal[] {
 function buildReleasedGoal(step: StepContext): Goal {
   const { node, all } = step;
   const hasStopped = (facts: Facts): boolean =>
-    findValueForNode(findClusterFacts(facts)?.status.nodes, node)?.role === undefined &&
-    readDataStatus(all, facts, node) === 'DISCONNECT';
+    findClusterNode(facts, node)?.role === undefined && readDataStatus(all, facts, node) === 'DISCONNECT';
   return {
     id: 'released',
     title: `PostgreSQL has stopped on ${node}, and the primary continues without it`,
@@ -64,7 +65,28 @@ function buildReleasedGoal(step: StepContext): Goal {
   };
 }
 
+export function buildRetiredGoal({ layout }: RegionContext, node: string): Goal {
+  const files = [layout.passfile, ...jobFilePaths, ...archiveFilePaths, ...Object.values(repositoryFiles)];
+  const retire = buildUninterruptedCall(retireCall, { files });
+  return {
+    id: 'retired',
+    title: `${node} is out of service, and keeps its data in ${layout.data}`,
+    lacks: (facts) => {
+      const { files: found, server } = getHostFacts(facts, node);
+      return [
+        ...lackUnless(found[removalMarkerPath] !== undefined, `${node} has the services and passwords of the region`),
+        ...lackUnless(server.state === 'stopped', `${node}: PostgreSQL runs`),
+      ];
+    },
+    commands: () => [
+      { on: node, summary: 'end the access to any backup repository', run: withdrawAccessArgv() },
+      { on: node, summary: 'disable the cluster and the jobs, and remove their passwords', ...retire },
+    ],
+  };
+}
+
 function buildDownGoal({ node }: StepContext, isRemoved: boolean): Goal {
+  const stop = { on: node, summary: 'stop the cluster on this node', ...buildUninterruptedCall(stopClusterCall, {}) };
   return {
     id: 'down',
     title: `${node} is shut down or fenced for the cluster`,
@@ -75,21 +97,11 @@ function buildDownGoal({ node }: StepContext, isRemoved: boolean): Goal {
       const isDown = !isPresent(cluster, node) && findValueForNode(cluster.status.nodes, node)?.expected !== 'member';
       return lackUnless(isDown, `the cluster may still run on ${node}`);
     },
-    commands: () =>
-      isRemoved
-        ? []
-        : [
-            {
-              on: node,
-              summary: 'stop the cluster on this node',
-              ...buildUninterruptedCall(stopClusterCall, {}),
-            },
-          ],
+    commands: () => (isRemoved ? [] : [stop]),
   };
 }
 
-const isInCib = (facts: Facts, node: string): boolean =>
-  findValueForNode(findClusterFacts(facts)?.status.nodes, node) !== undefined;
+const isInCib = (facts: Facts, node: string): boolean => findClusterNode(facts, node) !== undefined;
 
 function buildNoMemberGoal({ node, on, others, change }: StepContext): Goal {
   const name = findByName(change.region.corosync.nodes, node)?.name ?? node;
@@ -123,7 +135,7 @@ function buildNoMemberGoal({ node, on, others, change }: StepContext): Goal {
 function buildSlotDroppedGoal(step: StepContext): Goal {
   const { node, others } = step;
   const slot = findSlotName(step) ?? '';
-  const run = runSqlArgv(others, listAgentParameters(others.spec)['socketdir']);
+  const run = runSqlArgv(others);
   return {
     id: 'slot',
     title: `no replication slot retains WAL for ${node}`,

@@ -1,16 +1,16 @@
 // The goal that the agent's node_list and clone-max count a node, or no longer do. relisting.ts changes them.
 import { getOwn } from '../../../lib/own-property.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
-import { findClusterFacts, type Facts } from '../../look/facts.ts';
+import { lackUnless } from '../../engine/requirements.ts';
+import { findClusterFacts, findPostgresResource, type Facts } from '../../look/facts.ts';
 import type { Goal } from '../../engine/goal.ts';
 import type { RegionSpec } from '../../../region/file/schema.ts';
 import { findPromotedNode, includesNode, isChanging } from '../change.ts';
 import { relistCall } from '../relisting.ts';
-import { buildUninterruptedCall, lackUnless, type StepContext } from './step.ts';
+import { buildUninterruptedCall, type StepContext } from './step.ts';
 
-export function readNodeList({ cluster }: RegionSpec, facts: Facts): string[] {
-  const resource = getOwn(findClusterFacts(facts)?.configuration.resources, cluster.resources.postgresql);
-  return (resource?.attributes['node_list'] ?? '').split(/\s+/).filter(Boolean);
+export function readNodeList(spec: RegionSpec, facts: Facts): string[] {
+  return (findPostgresResource(spec, facts)?.attributes['node_list'] ?? '').split(/\s+/).filter(Boolean);
 }
 
 /** The primary comes last, as in `cfha migrate`. Pacemaker does not probe a node that joins or leaves. */

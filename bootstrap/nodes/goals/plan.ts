@@ -4,8 +4,7 @@ import type { Facts } from '../../look/facts.ts';
 import type { Goal } from '../../engine/goal.ts';
 import { findByName, type NodeChange, type NodeStep } from '../change.ts';
 import { listJoinGoals } from './join.ts';
-import { listLeaveGoals } from './leave.ts';
-import { buildRetiredGoal } from './retirement.ts';
+import { listLeaveGoals, buildRetiredGoal } from './leave.ts';
 import { selectNodes } from './step.ts';
 
 export function listNodeChangeGoals(context: RegionContext, change: NodeChange): Goal[] {

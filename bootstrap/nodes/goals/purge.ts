@@ -1,7 +1,7 @@
 // Makes Pacemaker's controllers forget a node. A controller that remembers a node puts it back into the CIB at the next
 // change of the membership. A new node with the same id or name then cannot join.
 import type { Command } from '../../engine/goal.ts';
-import { listNodeNames } from '../../hosts/goals.ts';
+import { listNodeNames } from '../../engine/requirements.ts';
 import type { StepContext } from './step.ts';
 
 // `crm_node --remove` of Pacemaker 2.0.5 to 2.1.6 disconnects before the controller has read its request (ClusterLabs

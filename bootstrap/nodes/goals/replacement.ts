@@ -2,16 +2,16 @@
 // a cluster member without data. The node is not removed from the cluster and added again: that would change the
 // quorum, and delete the node's permanent attributes.
 import { buildGoalCall, parseCallAnswer } from '../../../lib/host/node-calls/call.ts';
-import * as pcs from '../../../lib/pacemaker/pcs.ts';
+import { findPrimary } from '../../cluster/health-goals.ts';
 import type { RegionContext } from '../../context.ts';
+import { listLoginRepairs } from '../../database/role-changes.ts';
+import { systemctlCommand } from '../../engine/requirements.ts';
 import { readClusterFileCall, removeCibCall, writeClusterFileCall } from '../cluster-files.ts';
 import { getHostFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../../engine/goal.ts';
-import { isRegionCluster, listHaclusterLoginCommands } from '../../cluster/goals.ts';
+import { isRegionCluster, listAuthenticationCommands } from '../../cluster/goals.ts';
 import { quorumDeviceUnit } from '../../cluster/corosync/quorum-device-goals.ts';
-import { listLoginRepairs } from '../../database/replication-login.ts';
 import { listBaseBackupCommands } from '../../database/standby-goals.ts';
-import { findPrimary } from '../../cluster/health/goals.ts';
 
 export function buildReplacementClonedGoal(context: RegionContext, name: string): Goal {
   return {
@@ -72,10 +72,11 @@ export function copyClusterFileCommand(
  */
 export function buildReplacementJoinedGoal(context: RegionContext, name: string): Goal {
   const { spec, layout } = context;
+  const machine = spec.nodes.filter((node) => node.name === name);
   const copyFile = (file: ClusterFile): Command => copyClusterFileCommand(file, { from: layout.first.name, to: name });
   const quorumDeviceCommands: readonly Command[] = [
     ...quorumDeviceFiles.map(copyFile),
-    { on: name, summary: `enable ${quorumDeviceUnit}`, run: ['systemctl', 'enable', quorumDeviceUnit] },
+    systemctlCommand(name, 'enable', quorumDeviceUnit),
   ];
   return {
     id: 'replacement/joined',
@@ -84,15 +85,9 @@ export function buildReplacementJoinedGoal(context: RegionContext, name: string)
       isRegionCluster(context, getHostFacts(facts, name).corosync) ? [] : [`${name}: no cluster "${spec.region}"`],
     commands: (facts) => [
       removeCibCommand(name),
-      ...listHaclusterLoginCommands(context, name),
       // The pcs token of the lost machine is invalid for the new machine. `pcs host auth` also sends the tokens of all
       // hosts to the new machine.
-      {
-        on: layout.first.name,
-        summary: `authenticate ${name}`,
-        run: pcs.hostAuthArgv(spec.nodes.filter((node) => node.name === name)),
-        input: `${context.hacluster}\n`,
-      },
+      ...listAuthenticationCommands(context, layout.first.name, machine, name),
       ...authkeyFiles.map(copyFile),
       ...(getHostFacts(facts, layout.first.name).corosync?.device === undefined ? [] : quorumDeviceCommands),
       copyFile(corosyncConf),

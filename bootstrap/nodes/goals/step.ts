@@ -1,16 +1,13 @@
 // What the goals of a joining node and those of a leaving node share.
 import { buildGoalCall, type NodeCall } from '../../../lib/host/node-calls/call.ts';
 import type { Argv } from '../../../lib/host/processes/exec.ts';
-import { getOwn } from '../../../lib/own-property.ts';
 import { beginNodeChangeArgv } from '../../../lib/pacemaker/node-change.ts';
-import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
-import { attributes } from '../../../meta/attributes.ts';
+import { findReaderProblems, listRecoveries } from '../../cluster/health-goals.ts';
 import type { RegionContext } from '../../context.ts';
-import { findClusterFacts, type Facts } from '../../look/facts.ts';
+import { lackUnless } from '../../engine/requirements.ts';
+import { findClusterFacts, findAgentAttribute, type Facts } from '../../look/facts.ts';
 import type { Command, Goal } from '../../engine/goal.ts';
-import { buildRegionHealthyGoal } from '../../cluster/health/goals.ts';
 import { isChanging, type NodeChange } from '../change.ts';
-import { findReaderProblems } from '../../cluster/health/reader-health.ts';
 
 export type StepContext = {
   /** The node that joins or leaves. */
@@ -31,8 +28,6 @@ export function selectNodes(context: RegionContext, names: readonly string[]): R
     spec: { ...context.spec, nodes: context.spec.nodes.filter(({ name }) => names.includes(name)) },
   };
 }
-
-export const lackUnless = (holds: boolean, what: string): string[] => (holds ? [] : [what]);
 
 const uninterruptedScript = `said=$("$@" 2>&1) || { code=$?; printf '%s\\n' "$said" >&2; exit "$code"; }`;
 
@@ -60,8 +55,7 @@ export function buildUninterruptedCall<Request, Answer>(
 }
 
 export function readDataStatus({ spec }: RegionContext, facts: Facts, name: string): string {
-  const node = findValueForNode(findClusterFacts(facts)?.status.nodes, name);
-  return getOwn(node?.attributes.forever, attributes.dataStatus.name(spec.cluster.resources.postgresql)) ?? '';
+  return findAgentAttribute(spec, facts, name, 'dataStatus') ?? '';
 }
 
 export function buildBannedGoal({ node, on, all }: StepContext): Goal {
@@ -81,7 +75,7 @@ export function buildStreamingGoal(context: RegionContext, names: readonly strin
     id: 'streaming',
     title: `the data on ${names.join(', ')} are up to date`,
     withinSeconds: 600,
-    recoveries: (facts) => buildRegionHealthyGoal(context).recoveries?.(facts) ?? [],
+    recoveries: (facts) => listRecoveries(context, facts),
     lacks: (facts) =>
       names.flatMap((name) =>
         context.spec.nodes.some((node) => node.name === name && node.role === 'reader')

@@ -9,6 +9,7 @@ import {
 import { getVipAddress, isVirtualIp } from '../../../lib/pacemaker/layout/region-vips.ts';
 import { matchesMd5Verifier, matchesVerifier } from '../../../lib/postgres/sql/password-verifier.ts';
 import { parameters } from '../../../meta/parameters.ts';
+import { buildRegionHealthyGoal } from '../../cluster/health-goals.ts';
 import type { RegionContext } from '../../context.ts';
 import { serviceUser } from '../../server/data-directory.ts';
 import { listRolePasswords } from '../../database/roles.ts';
@@ -19,7 +20,6 @@ import type { Message } from '../../../region/messages.ts';
 import { listSharedObstacles } from '../../cluster/cib/constraint-differences.ts';
 import { buildDesiredConfiguration } from '../../cluster/cib/desired-configuration.ts';
 import { hasScramRule } from '../../database/role-changes.ts';
-import { buildRegionHealthyGoal } from '../../cluster/health/goals.ts';
 import { isSameValue } from '../../../lib/pacemaker/cib/values.ts';
 import { formatRule, parseAccessFile } from '../../../region/access/access-file.ts';
 import { findWeakenedLines } from '../../../region/access/conflicts.ts';

@@ -2,11 +2,11 @@
 // the cluster, and another node must be the primary.
 import { getOwn } from '../../../lib/own-property.ts';
 import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
+import { findPrimary } from '../../cluster/health-goals.ts';
 import type { RegionContext } from '../../context.ts';
 import { findClusterFacts, type Facts, type HostFacts } from '../../look/facts.ts';
 import type { Message } from '../../../region/messages.ts';
 import { isRegionCluster } from '../../cluster/goals.ts';
-import { findPrimary } from '../../cluster/health/goals.ts';
 
 /** Returns why the node cannot be replaced now. */
 export function listReplacementFindings(context: RegionContext, facts: Facts): Message[] {

@@ -7,8 +7,8 @@ import type { Exec } from '../../../lib/host/processes/exec.ts';
 import { listPackagings } from '../../../lib/postgres/packagings.ts';
 import { megabyte } from '../../../lib/units/size.ts';
 import { readUnitProperties } from '../../../node/facts/units.ts';
-import { findServiceExec } from '../../preflight/measure/service-exec.ts';
 import { readMemoryInfo } from '../../hosts/capacity.ts';
+import { findServiceExec } from '../data-directory.ts';
 import { memoryRecordPrefix } from './settings.ts';
 
 const memoryFactsSchema = z.object({

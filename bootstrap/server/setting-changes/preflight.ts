@@ -42,6 +42,13 @@ const ask = <Request, Answer>({ hosts, host }: Node, call: NodeCall<Request, Ans
 const readServer = async (node: Node, connection: string, password = '') =>
   parseServer(await ask(node, serverSettingsCall, { bindir: node.context.layout.bindir, connection, password }));
 
+/** Reads the region's own server on a node. */
+export function readOwnServer(node: Node): ReturnType<typeof readServer> {
+  const { spec } = node.context;
+  const host = listAgentParameters(spec)['socketdir'] ?? '';
+  return readServer(node, formatConninfo({ host, port: String(spec.postgres.port) }));
+}
+
 /** `options` are those of initdb. */
 const readNewInstance = async (node: Node, options: readonly string[]) =>
   parseServer(await ask(node, newInstanceSettingsCall, { bindir: node.context.layout.bindir, options }));
@@ -64,13 +71,8 @@ export async function compareAdoptedSettings(region: Region, facts: Facts): Prom
 }
 
 async function compareNode(node: Node, found: HostFacts): Promise<Message[]> {
-  const { spec } = node.context;
   if (found.settingLines === undefined) throw new OperationalError('PostgreSQL does not answer');
-  const connection = formatConninfo({
-    host: listAgentParameters(spec)['socketdir'] ?? '',
-    port: String(spec.postgres.port),
-  });
-  const former = await readServer(node, connection);
+  const former = await readOwnServer(node);
   const next = new Map([...placeValues(former.ofAgent), ...predictNodeSettings(node.context, found)]);
   return listChangeNotes(node.host, { former, next, definitions: former.definitions }, true);
 }

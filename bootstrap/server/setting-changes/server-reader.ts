@@ -1,7 +1,6 @@
 // Reads the settings of a running server, and those of a new instance. The calls are the service user's.
-import { join } from 'node:path';
 import * as z from 'zod';
-import { createTemporaryDirectory, removeOwnDirectory } from '../../../lib/host/files/directories.ts';
+import { withScratchDirectory } from '../../../lib/host/files/directories.ts';
 import { makeDirectory, readText, replaceFile } from '../../../lib/host/files/disk.ts';
 import { cleanLine } from '../../../lib/host/foreign-text.ts';
 import { findLastLine } from '../../../lib/host/hosts.ts';
@@ -103,15 +102,11 @@ export const newInstanceSettingsCall = defineNodeCall({
   name: 'new-instance-settings',
   request: newInstanceSchema,
   answer: z.object({ settings: z.string(), control: z.string() }),
-  run: async (request, { exec }) => {
-    // TMPDIR may be a directory that only root can enter.
-    const work = createTemporaryDirectory(join('/tmp', 'cfha-test.'), { ...getOwnIdentity(), mode: 0o700 });
-    try {
-      return { settings: await askNewInstance(request, work, exec), control: await decodeControl(request, work, exec) };
-    } finally {
-      removeOwnDirectory(work);
-    }
-  },
+  run: (request, { exec }) =>
+    withScratchDirectory('cfha-test.', async (work) => ({
+      settings: await askNewInstance(request, work, exec),
+      control: await decodeControl(request, work, exec),
+    })),
 });
 
 /** What initdb fixes. The other read-only settings describe the build, or follow from others. */

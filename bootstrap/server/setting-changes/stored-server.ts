@@ -1,17 +1,17 @@
 // Reads the settings of a server that cannot be asked: from a data directory, a tar file or a backup.
 import { basename, dirname, join } from 'node:path';
 import * as z from 'zod';
+import { cleanLine } from '../../../lib/host/foreign-text.ts';
 import { parseJson } from '../../../lib/json.ts';
 import { findLastCheckpoint } from '../../../lib/postgres/data/controldata.ts';
 import { parseServerOptions, readConfigFiles, type Settings } from '../../../lib/postgres/settings/config-files.ts';
-import { parseConfigText } from '../../../lib/postgres/settings/config-text.ts';
+import type { Lsn } from '../../../lib/postgres/wal/lsn.ts';
 import { recordOf } from '../../../lib/record-schema.ts';
-import { chosenSettingsHeading } from '../server-settings.ts';
+import { chosenSettingsHeading, parseValues } from '../server-settings.ts';
 import type { StateFiles } from '../../source/copy/state-files.ts';
-import type { ServerUse } from './server-use.ts';
+import type { ServerUse, ReplicationSlot } from './server-use.ts';
 import { isAgentFile, selectValues, type Definitions, type FormerServer, type Values } from './former-server.ts';
 import { listDefaults } from './server-reader.ts';
-import { parseStoredUse } from './stored-use.ts';
 
 export type StoredData = {
   readonly files: StateFiles;
@@ -24,7 +24,6 @@ export type StoredData = {
 const toValues = (settings: Settings): Values =>
   new Map(Object.entries(settings).map(([name, { value }]) => [name, value]));
 const readText = (files: StateFiles, name: string): string => files.get(name)?.toString() ?? '';
-const parseValues = (text: string): Values => new Map(parseConfigText(text).map(({ name, value }) => [name, value]));
 
 /** Stands for the data directory, whose path at the source is unknown. */
 const top = '/cfha-source';
@@ -94,5 +93,39 @@ export function parseStoredServer({ files, control, definitions, isBackup }: Sto
     altered: [...parseValues(readText(files, 'postgresql.auto.conf')).keys()],
     isConfigOutside: false,
     use: { ...use, segmentBytes: Number(/^Bytes per WAL segment: +(\d+)$/m.exec(control)?.[1]) || null },
+  };
+}
+
+/**
+ * Offsets in ReplicationSlotOnDisk of PostgreSQL's slot.c. A persistency of 0 means that the slot survives a restart.
+ */
+const slotOffsets = { database: 80, persistency: 84, restart: 96, end: 104 } as const;
+
+function parseSlot(path: string, state: Buffer, checkpoint: Lsn | undefined): ReplicationSlot[] {
+  const [, name] = /^pg_replslot\/(.*)\/state$/.exec(path) ?? [];
+  if (name === undefined || state.length < slotOffsets.end || state.readUInt32LE(slotOffsets.persistency) !== 0)
+    return [];
+  const restart = state.readBigUInt64LE(slotOffsets.restart);
+  const retainedBytes = restart === 0n || checkpoint === undefined ? null : Number(checkpoint - restart);
+  return [
+    { name: cleanLine(name), logical: state.readUInt32LE(slotOffsets.database) !== 0, inUse: false, retainedBytes },
+  ];
+}
+
+/**
+ * replorigin_checkpoint has a magic number, 16 bytes for each origin, and a checksum. The names are only in the
+ * catalog.
+ */
+function parseOrigins(file: Buffer = Buffer.alloc(0)): readonly string[] {
+  return Array.from({ length: Math.floor(file.length / 16) }, (_, n) => `number ${file.readUInt16LE(4 + 16 * n)}`);
+}
+
+/** Reads from the files of a stopped server what it uses of its limits. */
+function parseStoredUse(files: StateFiles, checkpoint: Lsn | undefined): ServerUse {
+  return {
+    slots: [...files].flatMap(([path, state]) => parseSlot(path, state, checkpoint)),
+    receivers: [],
+    origins: parseOrigins(files.get('pg_logical/replorigin_checkpoint')),
+    prepared: [...files.keys()].filter((path) => path.startsWith('pg_twophase/')).length,
   };
 }

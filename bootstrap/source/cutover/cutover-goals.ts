@@ -2,6 +2,7 @@
 // before.
 import { buildGoalCall } from '../../../lib/host/node-calls/call.ts';
 import { pushCibArgv } from '../../../lib/pacemaker/pcs.ts';
+import { listNodeNames } from '../../engine/requirements.ts';
 import { flushFollowerCall, stopFollowerCall, formatFollowerConnection } from '../follower/server.ts';
 import { cutoverCibCopies } from '../follower/state.ts';
 import type { RegionContext } from '../../context.ts';
@@ -10,7 +11,6 @@ import type { Command, Goal } from '../../engine/goal.ts';
 import { listResourceEditCommands } from '../../cluster/cib/goals.ts';
 import { listCopyStages, listRefreshCommands } from '../../database/instance-goal.ts';
 import { isManagedByPacemaker } from '../../database/standby-goals.ts';
-import { listNodeNames } from '../../hosts/goals.ts';
 import { getLogin, isOldServerStopped, listFollowingNodes, seenFrom, hasEndedStream } from './facts.ts';
 import { forgetFollowerCommand } from './follow-goals.ts';
 import { formatConninfo } from '../../../lib/postgres/client/conninfo.ts';

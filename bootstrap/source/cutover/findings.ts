@@ -5,8 +5,8 @@ import type { OldServer } from '../../../node/follower/old-server.ts';
 import { nameSlot } from '../../../node/follower/record.ts';
 import type { Message } from '../../../region/messages.ts';
 import type { RegionContext } from '../../context.ts';
+import { listNodeNames } from '../../engine/requirements.ts';
 import type { Facts } from '../../look/facts.ts';
-import { listNodeNames } from '../../hosts/goals.ts';
 import { goBackCommand, openReadOnlyCommand } from '../shutdown/bar.ts';
 import {
   findOldServer,

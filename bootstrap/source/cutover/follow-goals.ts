@@ -1,6 +1,7 @@
 // The goals that the nodes follow the old server (`postgres.source.clone.follow`), and that they give this up.
 import { buildGoalCall } from '../../../lib/host/node-calls/call.ts';
 import { nameSlot, type Follower } from '../../../node/follower/record.ts';
+import { listNodeNames } from '../../engine/requirements.ts';
 import { beginFollowerCall, forgetFollowerCall, startFollowerCall, stopFollowerCall } from '../follower/server.ts';
 import { canResume, describeStream } from '../../../node/follower/stream.ts';
 import type { RegionContext } from '../../context.ts';
@@ -8,7 +9,6 @@ import { serviceUser } from '../../server/data-directory.ts';
 import type { Facts } from '../../look/facts.ts';
 import type { Command, Goal } from '../../engine/goal.ts';
 import { listCopyStages } from '../../database/instance-goal.ts';
-import { listNodeNames } from '../../hosts/goals.ts';
 import { findOldServer, findRecord, findStream, getLogin, listFollowingNodes, seenFrom } from './facts.ts';
 import { dropSlotsCall } from '../follower/stop.ts';
 import { listRehearsalRemovalCommands } from '../rehearsal/commands.ts';

@@ -1,8 +1,8 @@
 // Lists the goals of each stage of a move. The cluster is formed before the data, so that this is no downtime. Pure.
+import { buildRegionWritableGoal } from '../../cluster/health-goals.ts';
 import type { RegionContext } from '../../context.ts';
 import type { Goal } from '../../engine/goal.ts';
 import { buildFencingConfiguredGoal } from '../../cluster/cib/goals.ts';
-import { buildRegionWritableGoal } from '../../cluster/health/goals.ts';
 import { listGoalGroups } from '../../plan.ts';
 import {
   buildCopiesTakenOverGoal,

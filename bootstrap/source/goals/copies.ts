@@ -1,6 +1,7 @@
 // The commands that copy `postgres.source` into the first node's instance, by their place in database/instance-goal.ts.
 import { buildGoalCall, type NodeCall } from '../../../lib/host/node-calls/call.ts';
 import type { RegionContext } from '../../context.ts';
+import { asServiceUserArgv } from '../../server/commands.ts';
 import { serviceUser } from '../../server/data-directory.ts';
 import { cloneSourceCall } from '../physical/clone.ts';
 import { compareCopyCall, recoverCopyCall } from '../physical/recovery.ts';
@@ -21,7 +22,6 @@ import {
 import { findBackupSource, type BackupSource } from '../../restore/backup-source.ts';
 import type { Command } from '../../engine/goal.ts';
 import { buildRestoreCommands } from '../../restore/restored-instance.ts';
-import { asServiceUserArgv } from '../../database/standby-goals.ts';
 import { copyServerSettingsCall, copyStoredSettingsCall } from '../copy/settings.ts';
 import { retireDirectoryCall, retireServerCall } from '../shutdown/after-copy.ts';
 import type { UpgradeSource } from '../upgrade/old-database.ts';

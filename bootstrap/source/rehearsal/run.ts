@@ -5,13 +5,13 @@ import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { quoted } from '../../../lib/host/processes/shell.ts';
 import { isPreflightWarningCode, type Message } from '../../../region/messages.ts';
 import { reportUnfinished } from '../../engine/output/run-result.ts';
+import { listNodeNames } from '../../engine/requirements.ts';
 import type { ExitCode } from '../../exit-code.ts';
 import { serviceUser } from '../../server/data-directory.ts';
 import { formatPrivateConnection } from '../../database/private-socket.ts';
 import type { RunSteps } from '../../engine/goal-run.ts';
 import type { Facts } from '../../look/facts.ts';
 import type { Command } from '../../engine/goal.ts';
-import { listNodeNames } from '../../hosts/goals.ts';
 import {
   classifyFindings,
   reportFailedPreflight,

@@ -1,9 +1,9 @@
 // The goals and commands of `postgres.wal`.
 import type { RegionContext } from '../../context.ts';
+import { requireOnEachNode } from '../../engine/requirements.ts';
 import { deriveWalStorage, findWalVolume } from '../mounts.ts';
 import type { HostFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../../engine/goal.ts';
-import { requireOnEachNode } from '../../hosts/goals.ts';
 import { buildDiskGoals } from '../goals.ts';
 import { buildGoalCall } from '../../../lib/host/node-calls/call.ts';
 import { serviceUser } from '../../server/data-directory.ts';

@@ -1,7 +1,8 @@
 // The goals of `cfha upgrade-cfha` on one host of a pair. None changes global.yaml, or touches PostgreSQL.
+import { isFileUpToDate, writeFileCommand } from '../../../bootstrap/engine/requirements.ts';
 import { executablePath } from '../../../region/inventory/paths.ts';
 import type { Command, Goal } from '../../../bootstrap/engine/goal.ts';
-import { buildExecutableInstalledGoal, isFileUpToDate, writeFileCommand } from '../../../bootstrap/hosts/goals.ts';
+import { buildExecutableInstalledGoal } from '../../../bootstrap/hosts/goals.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { siteStatusUnitName } from '../../../lib/pair/site-record.ts';
 import { buildInstallationRecord, listWitnessNodes, type PairContext } from '../../bootstrap/context.ts';

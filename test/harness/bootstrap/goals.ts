@@ -1,10 +1,10 @@
 // The parts of cfha bootstrap that bring a database, played on this host.
 import { inspectSource } from '../../../bootstrap/preflight/measure/preflight-scripts.ts';
 import { buildProbeRequest, probeCall } from '../../../bootstrap/preflight/measure/probe.ts';
+import { startServerArgv } from '../../../bootstrap/server/commands.ts';
 import { callWith } from '../../../lib/host/node-calls/call.ts';
 import type { Command } from '../../../bootstrap/engine/goal.ts';
 import { buildInstanceInitialisedGoal } from '../../../bootstrap/database/instance-goal.ts';
-import { startServerArgv } from '../../../bootstrap/database/standby-goals.ts';
 import { listSourceContentFindings } from '../../../bootstrap/source/findings/source.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
 import { localExec } from '../../../lib/host/processes/spawn.ts';

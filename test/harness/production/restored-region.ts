@@ -3,10 +3,10 @@
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildRegionContext, type RegionContext } from '../../../bootstrap/context.ts';
+import { startServerArgv } from '../../../bootstrap/server/commands.ts';
 import { executablePath } from '../../../region/inventory/paths.ts';
 import type { Command, Goal } from '../../../bootstrap/engine/goal.ts';
 import { buildInstanceInitialisedGoal } from '../../../bootstrap/database/instance-goal.ts';
-import { startServerArgv } from '../../../bootstrap/database/standby-goals.ts';
 import { collectArchiveFindings } from '../../../bootstrap/restore/preflight.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
 import { localExec } from '../../../lib/host/processes/spawn.ts';

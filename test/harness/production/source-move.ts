@@ -2,7 +2,7 @@
 import { randomInt } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { startServerArgv } from '../../../bootstrap/database/standby-goals.ts';
+import { startServerArgv } from '../../../bootstrap/server/commands.ts';
 import { passwords } from '../../unit/bootstrap/pretend-hosts.ts';
 import { addServer } from '../backup/servers.ts';
 import { bring, expectEqual, inspect, refusal, type Source } from '../bootstrap/goals.ts';

@@ -3,17 +3,14 @@
 import { appendFileSync, chownSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { createConnection } from 'node:net';
 import { join } from 'node:path';
+import { asServiceUserArgv, startServerArgv } from '../../../bootstrap/server/commands.ts';
 import { issueCertificates } from '../../../region/certificates/authority.ts';
 import { buildRegionContext, type RegionContext } from '../../../bootstrap/context.ts';
 import { buildDesiredConfiguration } from '../../../bootstrap/cluster/cib/desired-configuration.ts';
 import type { Goal } from '../../../bootstrap/engine/goal.ts';
 import { buildAccessWrittenGoal } from '../../../bootstrap/server/access-goal.ts';
 import { buildInstanceInitialisedGoal } from '../../../bootstrap/database/instance-goal.ts';
-import {
-  asServiceUserArgv,
-  buildStandbysClonedGoal,
-  startServerArgv,
-} from '../../../bootstrap/database/standby-goals.ts';
+import { buildStandbysClonedGoal } from '../../../bootstrap/database/standby-goals.ts';
 import { buildCertificatesInstalledGoals, buildSettingsWrittenGoal } from '../../../bootstrap/server/goals.ts';
 import { listClearTextFindings } from '../../../bootstrap/preflight/findings/access.ts';
 import { waitForSocketEvent, upgradeToTls } from '../../../lib/postgres/client/tls-upgrade.ts';

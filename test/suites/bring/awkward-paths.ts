@@ -1,7 +1,7 @@
 // Each way to bring a database, from and to paths with blanks, commas, quotes and letters outside ASCII.
 import { appendFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
-import { stopServerArgv } from '../../../bootstrap/database/standby-goals.ts';
+import { stopServerArgv } from '../../../bootstrap/server/commands.ts';
 import { awkwardName } from '../../harness/bootstrap/awkward-paths.ts';
 import { dumped, expectEqual, refusal, type Source } from '../../harness/bootstrap/goals.ts';
 import { create, must } from '../../harness/bootstrap/server.ts';

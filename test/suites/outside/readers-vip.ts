@@ -1,6 +1,7 @@
 // What Pacemaker's scheduler makes of the rules for the readers' virtual IP.
 import assert from 'node:assert/strict';
-import { derivePreferenceKey, deriveReadersKey } from '../../../init/placement-keys.ts';
+import { deriveReadersKey } from '../../../init/running-addresses.ts';
+import { derivePreferenceKey } from '../../../init/running-cluster.ts';
 import { parseCibConfiguration } from '../../../lib/pacemaker/cib/configuration.ts';
 import { buildRegionView, findPrimaryNode } from '../../../lib/pacemaker/cib/region-view.ts';
 import { parseCib } from '../../../lib/pacemaker/cib/sections.ts';

@@ -1,11 +1,11 @@
 // Findings about sbd: the watchdog, the shared disks, and changes that cfha does not make to an existing cluster.
 import { getOwn } from '../../../../lib/own-property.ts';
 import type { RegionContext } from '../../../context.ts';
+import { isFileUpToDate } from '../../../engine/requirements.ts';
 import { sbdUnit } from '../../../fencing/sbd/settings.ts';
 import type { HostFacts, SbdDiskFacts } from '../../../look/facts.ts';
 import type { Message } from '../../../../region/messages.ts';
 import { isRegionCluster } from '../../../cluster/goals.ts';
-import { isFileUpToDate } from '../../../hosts/goals.ts';
 import { buildSbdSettingsFile } from '../../../fencing/sbd/goals.ts';
 import { calculateMessageWait, type SbdSpec } from '../../../../region/file/schema/fencing.ts';
 

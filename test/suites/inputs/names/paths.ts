@@ -1,9 +1,9 @@
 // A real server, its WAL and its SELinux labels in directories with blanks, commas, quotes and letters outside ASCII.
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isFileUpToDate } from '../../../../bootstrap/engine/requirements.ts';
+import { stopServerArgv } from '../../../../bootstrap/server/commands.ts';
 import { formatLabelPattern } from '../../../../bootstrap/storage/selinux.ts';
-import { stopServerArgv } from '../../../../bootstrap/database/standby-goals.ts';
-import { isFileUpToDate } from '../../../../bootstrap/hosts/goals.ts';
 import { getHostFacts } from '../../../../bootstrap/look/facts.ts';
 import { callWith } from '../../../../lib/host/node-calls/call.ts';
 import type { Exec } from '../../../../lib/host/processes/exec.ts';

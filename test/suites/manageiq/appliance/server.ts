@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { chownSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { RegionContext } from '../../../../bootstrap/context.ts';
-import { startServerArgv } from '../../../../bootstrap/database/standby-goals.ts';
+import { startServerArgv } from '../../../../bootstrap/server/commands.ts';
 import { makeFolder } from '../../../harness/backup/servers.ts';
 import { asSuperuser, must, reach, type Server } from '../../../harness/bootstrap/server.ts';
 import type { World } from '../../../harness/feed/servers.ts';

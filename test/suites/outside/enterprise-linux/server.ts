@@ -13,8 +13,8 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { listLogrotateFiles } from '../../../../bootstrap/server/server-settings.ts';
-import { startServerArgv, stopServerArgv } from '../../../../bootstrap/database/standby-goals.ts';
+import { startServerArgv, stopServerArgv } from '../../../../bootstrap/server/commands.ts';
+import { listLogrotateFiles } from '../../../../bootstrap/server/server-log.ts';
 import { formatBlockChecksumsSql } from '../../../../feed/rules/rows/checksum-sql.ts';
 import { pairTables } from '../../../../feed/rules/rows/table-pair.ts';
 import { withEffectiveUser } from '../../../../lib/host/identity.ts';

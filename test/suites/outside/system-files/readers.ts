@@ -2,7 +2,7 @@
 // nothing.
 import assert from 'node:assert/strict';
 import { formatFirewallUnit, listFirewallReaderInputs } from '../../../../bootstrap/network/firewall.ts';
-import { listLogrotateFiles } from '../../../../bootstrap/server/server-settings.ts';
+import { listLogrotateFiles } from '../../../../bootstrap/server/server-log.ts';
 import { quoted } from '../../../../lib/host/processes/shell.ts';
 import { unitFilePath } from '../../../../lib/host/processes/systemd.ts';
 import { installUnitsCall } from '../../../../lib/host/system-files/installation.ts';

@@ -1,8 +1,8 @@
 // A replication role that is locked out of a primary whose commits wait for a standby.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { listLoginRepairs } from '../../../../bootstrap/database/role-changes.ts';
 import { formatServerFactsSql } from '../../../../bootstrap/server/facts-sql.ts';
-import { listLoginRepairs } from '../../../../bootstrap/database/replication-login.ts';
 import { startPrimary } from '../../../harness/backup/servers.ts';
 import { must, postgres, sql, type Instance } from '../../../harness/postgres/instance.ts';
 import type { ProductionCase, Stage } from '../../../harness/production/stage.ts';

@@ -1,8 +1,8 @@
 import { expect, it } from '@jest/globals';
+import { buildRegionHealthyGoal } from '../../../../bootstrap/cluster/health-goals.ts';
 import { reachGoals } from '../../../../bootstrap/engine/goal-loop.ts';
 import { getHostFacts } from '../../../../bootstrap/look/facts.ts';
 import { buildDatabasesPresentGoal } from '../../../../bootstrap/database/databases-goal.ts';
-import { buildRegionHealthyGoal } from '../../../../bootstrap/cluster/health/goals.ts';
 import { listGoals } from '../../../../bootstrap/plan.ts';
 import { aContext, PretendHosts } from '../pretend-hosts.ts';
 

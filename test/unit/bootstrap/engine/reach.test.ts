@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from '@jest/globals';
+import { buildRegionHealthyGoal } from '../../../../bootstrap/cluster/health-goals.ts';
 import type { Facts } from '../../../../bootstrap/look/facts.ts';
 import type { RegionContext } from '../../../../bootstrap/context.ts';
-import { buildRegionHealthyGoal } from '../../../../bootstrap/cluster/health/goals.ts';
 import { listGoals } from '../../../../bootstrap/plan.ts';
 import { reachGoals } from '../../../../bootstrap/engine/goal-loop.ts';
 import { listSecrets } from '../../../../bootstrap/engine/secrets.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals';
+import { withReaderTests } from '../../../../bootstrap/engine/goal-loop.ts';
 import { buildFirewallConfiguredGoal } from '../../../../bootstrap/network/goals.ts';
-import { withReaderTests } from '../../../../bootstrap/engine/reader-tests.ts';
 import { aContext, aSpec, PretendHosts } from '../pretend-hosts.ts';
 
 it('lets every node test its new files before the first node gets one', () => {

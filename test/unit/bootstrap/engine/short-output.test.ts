@@ -1,10 +1,10 @@
 import { describe, expect, it } from '@jest/globals';
+import { buildRegionHealthyGoal } from '../../../../bootstrap/cluster/health-goals.ts';
 import { compareFiles } from '../../../../bootstrap/engine/applied/file-differences.ts';
 import { reachGoals, type GoalState } from '../../../../bootstrap/engine/goal-loop.ts';
 import { buildOverview, printOverview } from '../../../../bootstrap/engine/output/overview.ts';
 import { createPrinter, type Printer } from '../../../../bootstrap/engine/output/printer.ts';
 import { describeLacks } from '../../../../bootstrap/engine/goal.ts';
-import { buildRegionHealthyGoal } from '../../../../bootstrap/cluster/health/goals.ts';
 import { listGoals } from '../../../../bootstrap/plan.ts';
 import type { BootstrapRequest } from '../../../../bootstrap/request.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';

@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync 
 import { afterAll, expect, it } from '@jest/globals';
 import { createPrinter } from '../../../../bootstrap/engine/output/printer.ts';
 import { createCommandSideEffects } from '../../../../bootstrap/engine/side-effects.ts';
-import { installOwnCall } from '../../../../bootstrap/hosts/executable/own-executable.ts';
+import { installOwnCall } from '../../../../bootstrap/hosts/executable/calls.ts';
 import { useThisHost } from '../../../../lib/host/connections.ts';
 import { fingerprintFile, writeFileArgv } from '../../../../lib/host/files/transfer.ts';
 import { discardingLog } from '../../../../lib/host/log.ts';

@@ -1,5 +1,6 @@
 // Where the addresses and names of a region file are used.
 import { describe, expect, it } from '@jest/globals';
+import { findPrimary } from '../../../../bootstrap/cluster/health-goals.ts';
 import { formatNewAccessFile } from '../../../../region/access/region-rules.ts';
 import { reachGoals } from '../../../../bootstrap/engine/goal-loop.ts';
 import { listPortOpenings } from '../../../../bootstrap/network/port-openings.ts';
@@ -11,7 +12,6 @@ import { buildCallCommand, parseCallAnswer } from '../../../../lib/host/node-cal
 import { localExec } from '../../../../lib/host/processes/spawn.ts';
 import { asRoot } from '../../skipping.ts';
 import { buildDesiredConfiguration } from '../../../../bootstrap/cluster/cib/desired-configuration.ts';
-import { findPrimary } from '../../../../bootstrap/cluster/health/goals.ts';
 import { listGoals } from '../../../../bootstrap/plan.ts';
 import { answerCall } from '../pretend-calls.ts';
 import { aFile, aContext, aSpec, PretendHosts } from '../pretend-hosts.ts';

@@ -4,12 +4,16 @@ import { listPortOpenings } from '../../../../bootstrap/network/port-openings.ts
 import { listFenceDevices } from '../../../../region/inventory/fence-devices.ts';
 import { getHostFacts } from '../../../../bootstrap/look/facts.ts';
 import { formatMessage } from '../../../../region/messages.ts';
-import { findRunningRegion, listNodeSteps, type NodeChange } from '../../../../bootstrap/nodes/change.ts';
+import {
+  findRunningRegion,
+  listNodeSteps,
+  findRemovalProblems,
+  type NodeChange,
+} from '../../../../bootstrap/nodes/change.ts';
 import { listFormerAddressFindings } from '../../../../bootstrap/nodes/former-address.ts';
 import { listNodeChangeGoals } from '../../../../bootstrap/nodes/goals/plan.ts';
 import { buildInterimContext } from '../../../../bootstrap/nodes/interim-region.ts';
 import { listMissingConsents, listMixedChanges, listRegionObstacles } from '../../../../bootstrap/nodes/obstacles.ts';
-import { findRemovalProblems } from '../../../../bootstrap/nodes/removal-option.ts';
 import { listGoals } from '../../../../bootstrap/plan.ts';
 import type { RegionSpec } from '../../../../region/file/schema.ts';
 import type { ClusterNode } from '../../../../lib/pacemaker/cib/state.ts';

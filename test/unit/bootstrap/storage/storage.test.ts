@@ -1,4 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
+import { listLogrotateFiles } from '../../../../bootstrap/server/server-log.ts';
 import { findConsistencyProblems } from '../../../../region/file/consistency.ts';
 import type { HostFacts } from '../../../../bootstrap/look/facts.ts';
 import { listGoals } from '../../../../bootstrap/plan.ts';
@@ -192,7 +193,7 @@ describe('what is prepared', () => {
 
   it('has one log file for logrotate, and the server told to begin a new one', () => {
     expect(formatServerSettings(spec, context.layout)).toContain("log_filename = 'postgresql.log'");
-    const [file] = context.logFiles;
+    const [file] = listLogrotateFiles(context.spec, context.layout);
     expect(file?.content).toMatch(/rotate 30\n[^]*-ef '?\/var\/lib\/postgresql\/15\/main/);
     expect(file?.content).not.toContain('copytruncate');
   });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, expect, it } from '@jest/globals';
 import { reachGoals } from '../../../../bootstrap/engine/goal-loop.ts';
+import { buildJoinDelayGoal } from '../../../../bootstrap/fencing/sbd/goals.ts';
 import { findWatchdogLevel } from '../../../../region/inventory/watchdog-level.ts';
 import type { HostFacts } from '../../../../bootstrap/look/facts.ts';
 import { listEditCommands } from '../../../../bootstrap/cluster/cib/configuration-differences.ts';
@@ -12,7 +13,6 @@ import {
   buildWatchdogLevelGoals,
   buildWatchdogPreparedGoals,
 } from '../../../../bootstrap/fencing/sbd/watchdog-goals.ts';
-import { buildJoinDelayGoal } from '../../../../bootstrap/fencing/sbd/join-delay-goal.ts';
 import { listGoals } from '../../../../bootstrap/plan.ts';
 import { findConsistencyProblems } from '../../../../region/file/consistency.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../../bootstrap/pretend-hosts.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import type { DesiredConfiguration } from '../../../../bootstrap/cluster/cib/desired-configuration.ts';
-import { findFencePlacementDifferences } from '../../../../bootstrap/cluster/cib/fence-placement-differences.ts';
+import { findFencePlacementDifferences } from '../../../../bootstrap/cluster/cib/fence-differences.ts';
 import { parseCibConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
 import { parseCorosyncConf } from '../../../../lib/pacemaker/corosync/conf.ts';
 import { listFenceObstacles } from '../../../../lib/pacemaker/fencing/levels.ts';

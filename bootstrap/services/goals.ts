@@ -1,30 +1,36 @@
-// The goal that each node has exactly the background jobs (watcher, backup, maintenance, scan, feed) and the pooler
-// list of the region file.
+// Goals for cfha's own services and timers on the nodes.
+import { unitFilePath } from '../../lib/host/processes/systemd.ts';
+import { getOwn } from '../../lib/own-property.ts';
 import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
 import { backupTimerInstallAttribute } from '../../meta/job-results.ts';
 import type { RegionContext } from '../context.ts';
-import { dependsOnFile, isJobWanted, listManagedJobs } from './jobs.ts';
-import { getHostFacts, type HostFacts } from '../look/facts.ts';
-import type { Command, Goal } from '../engine/goal.ts';
+import type { Goal, Command } from '../engine/goal.ts';
 import {
-  isFileUpToDate,
-  listUnitProblems,
-  listFileWrites,
+  requireOnEachNode,
   listFileProblems,
-  listProblemsOnNodes,
-  listNodeNames,
-} from '../hosts/goals.ts';
-import { unitFilePath } from '../../lib/host/processes/systemd.ts';
-import { getOwn } from '../../lib/own-property.ts';
+  listUnitProblems,
+  isFileUpToDate,
+  listFileWrites,
+  writeFileCommand,
+} from '../engine/requirements.ts';
+import type { HostFacts } from '../look/facts.ts';
+import { listManagedJobs, isJobWanted, dependsOnFile } from './jobs.ts';
+import { listMonitoringUnits, installEndpointArgv } from './monitoring.ts';
 
+/**
+ * The goal that each node has exactly the background jobs (watcher, backup, maintenance, scan, feed) and the pooler
+ * list of the region file.
+ */
 export function buildJobsInstalledGoal(context: RegionContext): Goal {
-  const all = listNodeNames(context);
   const feed = context.spec.feed === undefined ? '' : ', feed';
   return {
     id: 'nodes/jobs',
     title: `watcher, backup, maintenance, scan${feed} and poolers match the region file on all nodes`,
-    lacks: (facts) => listProblemsOnNodes(all, facts, (host) => listJobDifferences(context, host)),
-    commands: (facts) => all.flatMap((on) => listJobUpdateCommands(context, getHostFacts(facts, on), on)),
+    ...requireOnEachNode(
+      context,
+      (host) => listJobDifferences(context, host),
+      (host, on) => listJobUpdateCommands(context, host, on),
+    ),
   };
 }
 
@@ -61,7 +67,6 @@ const recordBackupsEnabledArgv = (node: string): Command['run'] => [
  * stopped, so a running job continues.
  */
 function listJobUpdateCommands(context: RegionContext, host: HostFacts, on: string): readonly Command[] {
-  if (listJobDifferences(context, host).length === 0) return [];
   const changed = [
     ...context.jobFiles.filter((file) => !isFileUpToDate(file, host)).map(({ path }) => path),
     ...listSurplusFiles(context, host),
@@ -98,4 +103,30 @@ function listAttributeCommands(context: RegionContext, host: HostFacts, on: stri
     })),
     ...(beginsBackups ? [{ on, summary: 'record when backups were enabled', run: recordBackupsEnabledArgv(on) }] : []),
   ];
+}
+
+/**
+ * The goal that each node runs the health endpoint, and cfha-status.service, which records the status history and sends
+ * events. The goal exists only with `monitoring` in the region file.
+ */
+export function buildMonitoringRunningGoals(context: RegionContext): Goal[] {
+  const [file] = context.monitoringFiles;
+  if (file === undefined) return [];
+  const units = listMonitoringUnits(context.spec);
+  const listProblems = (host: HostFacts) => [...listFileProblems([file], host), ...listUnitProblems(units, host)];
+  const goal: Goal = {
+    id: 'nodes/monitoring',
+    title: 'the health endpoint and cfha-status.service (history and events) run on all nodes',
+    effects: ({ hosts }) =>
+      Object.values(hosts).some((host) => getOwn(host.files, file.path) !== undefined && listProblems(host).length > 0)
+        ? ['the endpoint restarts: a load balancer that checks it may close the connections to that node']
+        : [],
+    // The settings file is written last: if a run is interrupted earlier, the next run finds the file missing or
+    // outdated and installs again.
+    ...requireOnEachNode(context, listProblems, (_, on) => [
+      { on, summary: `install ${units.join(' and ')}`, run: installEndpointArgv(context.spec) },
+      writeFileCommand(on, file),
+    ]),
+  };
+  return [goal];
 }

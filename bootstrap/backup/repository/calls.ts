@@ -1,13 +1,16 @@
-// Opens a repository from a node that may have none of its settings yet. Nothing is written.
+// What bootstrap does with a repository on a node, beyond writing its files.
 import * as z from 'zod';
-import { isDirectory } from '../../../lib/host/files/disk.ts';
-import { execAs, findUser } from '../../../lib/host/identity.ts';
+import { timeOfDayMs } from '../../../lib/host/clock.ts';
+import { isDirectory, readText, copyFile } from '../../../lib/host/files/disk.ts';
+import { listMatching, leadsToFile } from '../../../lib/host/files/tree.ts';
+import { findUser, execAs, getOwnIdentity } from '../../../lib/host/identity.ts';
 import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
-import { succeeds } from '../../../lib/host/processes/checked.ts';
+import { succeeds, runChecked } from '../../../lib/host/processes/checked.ts';
 import { OperationalError, type Exec } from '../../../lib/host/processes/exec.ts';
+import { viewSchema, withPlace, type View, type OpenPlace } from '../../restore/read-only-view.ts';
 import { serviceUser } from '../../server/data-directory.ts';
-import { viewSchema, withPlace, type OpenPlace, type View } from '../../restore/read-only-view.ts';
 
+/** Opens a repository from a node that may have none of its settings yet. Nothing is written. */
 export const inspectRepositoryCall = defineNodeCall({
   name: 'inspect-repository',
   /** `isWritten`: the region will write to the repository. */
@@ -46,3 +49,29 @@ async function readInfo({ archive, config = '', user }: OpenPlace, exec: Exec): 
   const last = info.code === 0 && info.stdout.includes('missing stanza') ? await ask('repo-ls') : info;
   return last.code === 0 ? info.stdout : last.stderr;
 }
+
+/** Copies pgBackRest's configuration, unless it has the line with the new key. */
+export const keepFormerKeyCall = defineNodeCall({
+  name: 'keep-former-key',
+  request: z.object({ file: z.string(), line: z.string() }),
+  answer: z.void(),
+  run: ({ file, line }) => {
+    if (`\n${readText(file) ?? ''}\n`.includes(`\n${line}`)) return;
+    const stamp = new Date(timeOfDayMs()).toISOString().replaceAll(/[-:]|\.\d+/g, '');
+    copyFile(file, `${file}.until-${stamp}`, { ...getOwnIdentity(), mode: 0o600 });
+  },
+});
+
+/**
+ * PostgreSQL archives a history file once, perhaps into a former archive. A restore on bare servers needs it. Runs as
+ * the service user.
+ */
+export const archiveHistoriesCall = defineNodeCall({
+  name: 'archive-histories',
+  request: z.object({ data: z.string(), push: z.tuple([z.string()], z.string()).readonly() }),
+  answer: z.void(),
+  run: async ({ data, push }, { exec }) => {
+    for (const file of listMatching(`${data}/pg_wal`, /\.history$/).filter(leadsToFile))
+      await runChecked(exec, [...push, file]);
+  },
+});

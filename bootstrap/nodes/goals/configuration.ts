@@ -1,28 +1,26 @@
-// Keeps every member fenceable by every other while the nodes change.
-import { findMachine } from '../../../lib/pacemaker/fencing/device.ts';
-import {
-  fencePasswordPath,
-  fencePasswordScriptPath,
-  listFenceDevices,
-  listFencingLevels,
-} from '../../../region/inventory/fence-devices.ts';
-import { findClusterFacts, findClusterHost, type Facts } from '../../look/facts.ts';
+// Keeps Pacemaker's configuration in step while the nodes change: each member has its role, and can be fenced by every
+// other.
 import type { Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
+import { findMachine } from '../../../lib/pacemaker/fencing/device.ts';
 import { isVirtualIp } from '../../../lib/pacemaker/layout/region-vips.ts';
 import {
-  findCibDifferences,
-  findDeadtimeDifferences,
-  findFencingLevelDifferences,
-} from '../../cluster/cib/configuration-differences.ts';
-import { buildDesiredConfiguration } from '../../cluster/cib/desired-configuration.ts';
+  listFencingLevels,
+  listFenceDevices,
+  fencePasswordPath,
+  fencePasswordScriptPath,
+} from '../../../region/inventory/fence-devices.ts';
+import { findCibDifferences, findDeadtimeDifferences } from '../../cluster/cib/configuration-differences.ts';
 import type { CibDifference } from '../../cluster/cib/difference.ts';
-import type { Command, Goal } from '../../engine/goal.ts';
-import { listCibUpdateCommands } from '../../cluster/cib/goals.ts';
-import { listNodeNames } from '../../hosts/goals.ts';
+import { findFencingLevelDifferences } from '../../cluster/cib/fence-differences.ts';
+import { listCibUpdateCommands, getDesiredConfiguration } from '../../cluster/cib/goals.ts';
+import { findNodeRoleDifferences } from '../../cluster/cib/role-differences.ts';
+import type { Goal, Command } from '../../engine/goal.ts';
+import { listNodeNames } from '../../engine/requirements.ts';
+import { findClusterFacts, type Facts } from '../../look/facts.ts';
 import { copyClusterFileCommand } from './replacement.ts';
-import type { StepContext } from './step.ts';
+import { selectNodes, type StepContext } from './step.ts';
 
-export function requireConfiguration(
+function requireConfiguration(
   { all }: StepContext,
   compare: (found: Configuration, facts: Facts) => CibDifference[],
 ): Omit<Goal, 'id' | 'title'> {
@@ -38,12 +36,11 @@ export function requireConfiguration(
 }
 
 export function buildFenceableGoal(step: StepContext): Goal {
-  const { spec, layout } = step.all;
   return {
     id: 'configured',
     title: `Pacemaker knows how to fence ${step.node}`,
     ...requireConfiguration(step, (found, facts) => {
-      const desired = buildDesiredConfiguration(spec, layout, findClusterHost(facts)?.corosync);
+      const desired = getDesiredConfiguration(step.all, facts);
       // A virtual IP follows later, once the certificates of all nodes have its address.
       const withoutVips = {
         resources: desired.resources.filter((one) => !isVirtualIp(one)),
@@ -53,7 +50,7 @@ export function buildFenceableGoal(step: StepContext): Goal {
       const wanted = { ...desired, ...withoutVips, clone: { ...desired.clone, meta: {} }, preference: {}, levels: [] };
       return [
         ...findCibDifferences(wanted, found).filter(({ restarts }) => restarts === undefined),
-        ...findDeadtimeDifferences(spec, found),
+        ...findDeadtimeDifferences(step.all.spec, found),
       ];
     }),
   };
@@ -110,4 +107,16 @@ export function listDeviceRemovals(step: StepContext, found: Configuration): Com
         run: ['rm', '-f', fencePasswordPath({ name }), fencePasswordScriptPath({ name })],
       })),
     ]);
+}
+
+/**
+ * Gives a node its role before it joins, or before it replaces a primary that leaves. The other members keep their
+ * roles until the nodes have changed, so that a failover works meanwhile.
+ */
+export function buildRolesGoal(step: StepContext, names: readonly string[]): Goal {
+  return {
+    id: 'roles',
+    title: `Pacemaker knows the role of ${names.join(', ')}`,
+    ...requireConfiguration(step, (found) => findNodeRoleDifferences(selectNodes(step.all, names).spec, found)),
+  };
 }
