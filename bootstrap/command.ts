@@ -4,35 +4,28 @@ import { performChange, type ChangeOptions, type ChangeTerminal } from '../lib/c
 import { dirname, resolve } from 'node:path';
 import { openLiveLine } from '../lib/host/screen.ts';
 import { listLogFiles } from './engine/run-log.ts';
-import type { ExitCode } from './exit-code.ts';
 import { bootstrapRegion } from './run.ts';
-import type { BootstrapRequest, GoalChange } from './request.ts';
-import type { AdoptionMode } from './context.ts';
+import type { BootstrapRequest, GoalChange, ExitCode } from './request.ts';
+import type { GoalOptions } from './context.ts';
 import { createPrinter } from './engine/output/printer.ts';
 import { fingerprintFile, readSmallFile } from '../lib/host/files/transfer.ts';
 import { findOwnExecutable } from '../lib/host/processes/own-executable.ts';
 
-export type BootstrapOptions = {
-  readonly file: string;
-  readonly plan: boolean;
-  readonly check: boolean;
-  readonly restart: boolean;
-  readonly switchover?: boolean;
-  readonly removeForeign: boolean;
-  readonly json: boolean;
-  readonly verbose?: boolean;
-  /** Given for a command that asks for confirmation, with its flag --yes. */
-  readonly confirmation?: Pick<ChangeOptions, 'yes'>;
-  readonly allowUndo?: boolean;
-  readonly accept: readonly string[];
-  readonly adoption?: AdoptionMode;
-  readonly move?: BootstrapRequest['move'];
-  readonly upgrade?: BootstrapRequest['upgrade'];
-  readonly replace?: string | undefined;
-  readonly remove?: readonly string[];
-  readonly changeNodes?: BootstrapRequest['changeNodes'];
-  readonly testFencing?: BootstrapRequest['testFencing'];
-};
+export type BootstrapOptions = Omit<GoalOptions, 'replaced'> &
+  Pick<BootstrapRequest, 'move' | 'upgrade' | 'changeNodes' | 'testFencing' | 'forecastChecks'> & {
+    readonly file: string;
+    readonly plan: boolean;
+    readonly check?: boolean;
+    readonly restart?: boolean;
+    readonly json: boolean;
+    readonly verbose?: boolean;
+    /** Given for a command that asks for confirmation, with its flag --yes. */
+    readonly confirmation?: Pick<ChangeOptions, 'yes'>;
+    readonly allowUndo?: boolean;
+    readonly accept: readonly string[];
+    readonly replace?: string | undefined;
+    readonly remove?: readonly string[];
+  };
 
 /**
  * The process that runs the command: its output, processor architecture, privileges and process id, and whether an
@@ -50,29 +43,12 @@ export type BootstrapProcess = ChangeTerminal & {
  * file. Returns the exit code. `cfha sites bootstrap` passes a `build` function that builds a pair of sites instead.
  */
 export async function bootstrapCommand(
-  {
-    file,
-    plan,
-    check,
-    restart,
-    switchover = false,
-    removeForeign,
-    json,
-    verbose,
-    confirmation,
-    allowUndo,
-    accept,
-    adoption,
-    move,
-    upgrade,
-    replace,
-    remove,
-    changeNodes,
-    testFencing,
-  }: BootstrapOptions,
+  options: BootstrapOptions,
   terminal: BootstrapProcess,
   build: (request: BootstrapRequest) => Promise<ExitCode> = bootstrapRegion,
 ): Promise<ExitCode> {
+  const { file, plan, check, restart, json, verbose, confirmation, allowUndo, accept, replace, remove, ...passed } =
+    options;
   const printer = createPrinter({
     ...terminal,
     json,
@@ -89,18 +65,12 @@ export async function bootstrapCommand(
   }
   const path = findOwnExecutable();
   return build({
+    ...passed,
     file: { name: file, text: read.text, folder: dirname(resolve(file)) },
-    mode: check ? 'check' : plan ? 'plan' : 'apply',
-    mayRestart: restart,
-    switchover,
-    removeForeign,
-    adoption,
-    move,
-    upgrade,
+    mode: selectMode(options),
+    mayRestart: restart === true,
     replaced: replace,
     removed: remove,
-    changeNodes,
-    testFencing,
     acceptedCodes: accept,
     executable: path === undefined ? undefined : fingerprintFile(path),
     arch: terminal.arch,
@@ -114,6 +84,11 @@ export async function bootstrapCommand(
       return performGoals(goals, { plan, json, yes: true, ...confirmation }, terminal);
     },
   }).finally(() => printer.activity(undefined));
+}
+
+function selectMode({ check, plan }: BootstrapOptions): BootstrapRequest['mode'] {
+  if (check === true) return 'check';
+  return plan ? 'plan' : 'apply';
 }
 
 async function performGoals(

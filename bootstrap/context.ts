@@ -1,8 +1,8 @@
 // The input from which bootstrap derives the desired states (goals) of a region. The input has the region file, paths,
 // passwords, and the files that must be on the nodes.
 import { randomBytes } from 'node:crypto';
+import { listFenceSecrets } from '../lib/pacemaker/fencing/device.ts';
 import { formatNewAccessFile } from '../region/access/region-rules.ts';
-import { listArchiveConfigFiles } from './backup/archive/files.ts';
 import { buildAliasScript, buildLauncherScript } from '../meta/launcher.ts';
 import type { Dialect } from '../lib/pacemaker/dialect.ts';
 import { listFenceSecretFiles } from '../region/inventory/fence-secrets.ts';
@@ -17,7 +17,7 @@ import {
   executablePath,
   settingsFilePath,
 } from '../region/inventory/paths.ts';
-import type { Passwords } from '../region/file/passwords.ts';
+import { listPasswords, type Passwords } from '../region/file/passwords.ts';
 import { listRolePasswords, type WantedRole } from './database/roles.ts';
 import { createVerifier } from '../lib/postgres/sql/password-verifier.ts';
 import { formatServerSettings } from './server/server-settings.ts';
@@ -32,17 +32,32 @@ import { formatPassfileLine } from '../lib/postgres/client/passfile.ts';
 /** The cfha executable that bootstrap copies to the nodes. `path` is on the host that runs cfha. */
 export type CfhaExecutable = { readonly path: string; readonly bytes: number; readonly sha256: string };
 
-/** `adopt`: `cfha adopt` takes over a cluster that was built by hand. `release`: `cfha adopt --release` undoes that. */
-export type AdoptionMode = 'adopt' | 'release';
-
 /**
  * How the data of `postgres.source` come into a new region. `copy`: in this run. `prepare`: in a later run. `follow`:
  * the nodes stream from the old server, until a run with `cutover` or `abort`. `rehearse` tries a cutover.
  */
 export type MoveStage = 'copy' | 'prepare' | 'follow' | 'rehearse' | 'cutover' | 'abort';
 
+/** The options of a command that decide which goals a run has, and what they do. */
+export type GoalOptions = {
+  /**
+   * Whether bootstrap removes the PostgreSQL settings and the pg_hba.conf lines that an administrator has added
+   * (--remove-foreign).
+   */
+  readonly removeForeign?: boolean | undefined;
+  /** Whether settings that need a restart are applied by a switchover instead of a restart of the primary. */
+  readonly switchover?: boolean | undefined;
+  /**
+   * `adopt`: bootstrap takes over a running cluster that it has not built. `release`: bootstrap restores the
+   * configuration that the cluster had before the adoption.
+   */
+  readonly adoption?: 'adopt' | 'release' | undefined;
+  /** The name of the lost node that a new machine replaces (--replace). `layout.first` is then another node. */
+  readonly replaced?: string | undefined;
+};
+
 /** The input that all goals of a region share. The context does not change during a run. */
-export type RegionContext = {
+export type RegionContext = GoalOptions & {
   /** The content of the region file. */
   readonly spec: RegionSpec;
   readonly layout: NodeLayout;
@@ -65,27 +80,10 @@ export type RegionContext = {
   readonly certificateFiles: Readonly<Record<string, readonly WantedFile[] | undefined>>;
   /** The firewall script and its systemd unit; none without `firewall` in the region file. */
   readonly firewallFiles: readonly WantedFile[];
-  /**
-   * The files that bootstrap writes into the data directory of every node. The only one is cfha.conf, with the region's
-   * PostgreSQL settings.
-   */
-  readonly serverFiles: readonly WantedFile[];
+  /** cfha.conf, with the region's PostgreSQL settings, for the data directory of every node. */
+  readonly settingsFile: WantedFile;
   /** pg_hba.conf for a new PostgreSQL instance. */
   readonly accessFile: WantedFile;
-  /**
-   * Whether bootstrap removes the PostgreSQL settings and the pg_hba.conf lines that an administrator has added
-   * (--remove-foreign).
-   */
-  readonly removeForeign?: boolean | undefined;
-  /** Whether settings that need a restart are applied by a switchover instead of a restart of the primary. */
-  readonly switchover?: boolean | undefined;
-  /**
-   * `adopt`: bootstrap takes over a running cluster that it has not built. `release`: bootstrap restores the
-   * configuration that the cluster had before the adoption.
-   */
-  readonly adoption?: AdoptionMode | undefined;
-  /** The name of the lost node that a new machine replaces (--replace). `layout.first` is then another node. */
-  readonly replaced?: string | undefined;
   /** The roles as the last applied region files described them. A role may be listed once for each file. */
   readonly formerRoles?: readonly WantedRole[] | undefined;
   readonly move?: MoveStage;
@@ -93,8 +91,6 @@ export type RegionContext = {
   readonly accepted?: readonly string[];
   /** While the nodes change: those that join. `spec` then also has the nodes that leave. */
   readonly joining?: readonly string[];
-  /** The settings of `cfha wal`, and the systemd service and timer that prune the WAL archive. */
-  readonly archiveFiles: readonly WantedFile[];
   /**
    * The settings file of cfha-status.service, which saves the status history and sends events; none without
    * `monitoring` in the region file.
@@ -107,12 +103,10 @@ export type RegionContext = {
   readonly jobFiles: readonly WantedFile[];
 };
 
-type RegionContextInput = Pick<
-  RegionContext,
-  'spec' | 'layout' | 'passwords' | 'dialect' | 'executable' | 'removeForeign' | 'switchover' | 'adoption' | 'replaced'
-> & {
-  readonly certificates?: Certificates;
-};
+export type RegionContextInput = GoalOptions &
+  Pick<RegionContext, 'spec' | 'layout' | 'passwords' | 'dialect' | 'executable'> & {
+    readonly certificates?: Certificates;
+  };
 
 export function buildRegionContext({ certificates = {}, ...given }: RegionContextInput): RegionContext {
   const { spec, layout, passwords } = given;
@@ -139,7 +133,6 @@ export function buildRegionContext({ certificates = {}, ...given }: RegionContex
       }),
     ],
     certificateFiles: listCertificateFiles(given, certificates),
-    archiveFiles: listArchiveConfigFiles(spec, layout).map(buildWantedFile),
     monitoringFiles: listMonitoringFiles(spec, given.executable.sha256),
     jobFiles: [
       ...listJobFiles(spec, layout, given.executable.sha256),
@@ -148,15 +141,13 @@ export function buildRegionContext({ certificates = {}, ...given }: RegionContex
       ...listPoolerFiles(spec, passwords.poolers),
     ],
     firewallFiles: listFirewallFiles(spec),
-    serverFiles: [
-      buildWantedFile({
-        path: settingsFilePath(layout),
-        mode: '0600',
-        owner: 'postgres',
-        content: formatServerSettings(spec, layout),
-        description: 'the server’s settings',
-      }),
-    ],
+    settingsFile: buildWantedFile({
+      path: settingsFilePath(layout),
+      mode: '0600',
+      owner: 'postgres',
+      content: formatServerSettings(spec, layout),
+      description: 'the server’s settings',
+    }),
     accessFile: buildWantedFile({
       path: accessFilePath(layout),
       mode: '0600',
@@ -174,4 +165,10 @@ export function listCertificateFiles(
 ): RegionContext['certificateFiles'] {
   if (!usesTls(spec)) return {};
   return Object.fromEntries(spec.nodes.map((node) => [node.name, listTlsFiles(node, layout, certificates)]));
+}
+
+/** Returns what the output and the log of a run must mask: passwords, SCRAM verifiers and secret fence options. */
+export function listSecrets({ spec, passwords, hacluster, verifiers }: RegionContext): string[] {
+  const secretOptions = listFenceSecrets(listFenceDevices(spec).map(({ options }) => ({ attributes: options })));
+  return [...listPasswords(passwords), hacluster, ...Object.values(verifiers), ...secretOptions];
 }

@@ -1,15 +1,14 @@
 // The options of one run of `cfha bootstrap`, and the state that all steps of that run share.
 import type { Connections } from '../lib/host/connections.ts';
 import type { Log } from '../lib/host/log.ts';
-import type { AdoptionMode, MoveStage, RegionContext, CfhaExecutable } from './context.ts';
+import type { MoveStage, RegionContext, CfhaExecutable, GoalOptions } from './context.ts';
 import type { Printer } from './engine/output/printer.ts';
-import type { ExitCode } from './exit-code.ts';
 import type { Message } from '../region/messages.ts';
 import type { RegionFile } from '../region/file/region-file.ts';
 import type { SideEffects } from './engine/goal-loop.ts';
 
 /** The options of one run of `cfha bootstrap`, `cfha apply`, `cfha adopt` or `cfha upgrade-cfha`. */
-export type BootstrapRequest = {
+export type BootstrapRequest = GoalOptions & {
   /**
    * The region file: its name for messages, its text, and the directory to which its paths are relative. `content`: its
    * keys, once the missing ones have their values.
@@ -22,26 +21,12 @@ export type BootstrapRequest = {
   readonly mode: 'apply' | 'plan' | 'check';
   /** Whether bootstrap is allowed to restart PostgreSQL and the virtual IP, which interrupts clients (--restart). */
   readonly mayRestart: boolean;
-  /**
-   * Whether bootstrap is allowed to restart the standbys and switch over, for settings that need a restart
-   * (--switchover).
-   */
-  readonly switchover: boolean;
-  /**
-   * Whether bootstrap removes the PostgreSQL settings and the pg_hba.conf lines that an administrator has added
-   * (--remove-foreign).
-   */
-  readonly removeForeign: boolean;
-  /** Whether the run adopts a running cluster, or releases it (`cfha adopt`); undefined for `cfha bootstrap`. */
-  readonly adoption: AdoptionMode | undefined;
   /** The stage of a move that the administrator has asked for. */
   readonly move?: Extract<MoveStage, 'prepare' | 'rehearse' | 'cutover' | 'abort'> | undefined;
   /** Returns a note for each check of `cfha verify` that may fail after an adoption. */
   readonly forecastChecks?: (hosts: Connections, resource: string) => Promise<readonly Message[]>;
   /** What `cfha upgrade-cfha` does after the survey of the hosts, in place of bootstrap's preflight and goals. */
-  readonly upgrade: ((run: BootstrapRunContext, surveyed: readonly Message[]) => Promise<ExitCode>) | undefined;
-  /** The name of the lost node that a new machine replaces (--replace). */
-  readonly replaced: string | undefined;
+  readonly upgrade?: ((run: BootstrapRunContext, surveyed: readonly Message[]) => Promise<ExitCode>) | undefined;
   /** The nodes to whose removal the administrator consents (--remove), each as NODE or NODE=ADDRESS. */
   readonly removed?: readonly string[] | undefined;
   /**
@@ -72,6 +57,12 @@ export type BootstrapRequest = {
   /** Hands goals to the front end of all changes, once their preflight has passed. */
   readonly perform: (goals: GoalChange) => Promise<ExitCode>;
 };
+
+/**
+ * The exit codes. 0 done, 1 failed, 2 invalid region file or failed preflight, 3 differences from the region file
+ * remain, 130 interrupted.
+ */
+export type ExitCode = 0 | 1 | 2 | 3 | 130;
 
 /** An exit code ends the run. */
 export type NodeChangeOutcome = ExitCode | 'changed' | 'unchanged';

@@ -1,16 +1,18 @@
 // The steps of `cfha bootstrap` and `cfha apply`: read the region file, read the nodes' installed software, and run the
 // preflight checks. Then print the plan, or bring the nodes into each desired state (goal).
+import type { Problem } from '../lib/config-file/yaml-file.ts';
 import { connectHosts, selectConnectionMode, type Connections } from '../lib/host/connections.ts';
 import { findPrimary } from './cluster/health-goals.ts';
+import { listSecrets } from './context.ts';
+import { findUnreachedGoals } from './engine/goal.ts';
 import { openRunLog } from './engine/run-log.ts';
 import { findRemovalProblems } from './nodes/change.ts';
 import { adaptStepsToMove, findMoveProblems, findMoveStage } from './source/cutover/run.ts';
 import { runPreflightAndGoals, type RunSteps } from './engine/goal-run.ts';
-import type { BootstrapRequest, BootstrapRunContext } from './request.ts';
+import type { BootstrapRequest, BootstrapRunContext, ExitCode } from './request.ts';
 import { selectUsableHosts, buildContextFromSurveys, listNodesWithReplacedLast } from './preflight/usable-hosts.ts';
 import { measureSchedulingDelays, testSizing, measureClockOffsets } from './preflight/measure/preflight-scripts.ts';
-import { reportOutcome, findUnreachedGoals } from './engine/output/run-result.ts';
-import type { ExitCode } from './exit-code.ts';
+import { reportOutcome } from './engine/output/run-result.ts';
 import type { Facts } from './look/facts.ts';
 import {
   listNodeDifferenceFindings,
@@ -43,7 +45,6 @@ import { parseRegionFile, type RegionFile } from '../region/file/region-file.ts'
 import type { RegionSpec } from '../region/file/schema.ts';
 import { acceptableCodes, describeAcceptableCode, differenceIdPattern, type Message } from '../region/messages.ts';
 import { createSideEffects } from './engine/side-effects.ts';
-import { listSecrets } from './engine/secrets.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { checkInstalledExecutables } from './hosts/executable/installed-executable.ts';
 import { classifyFindings, reportFailedPreflight } from './preflight/classified-findings.ts';
@@ -57,25 +58,16 @@ import { rehearseCutover } from './source/rehearsal/run.ts';
  */
 export async function bootstrapRegion(request: BootstrapRequest): Promise<ExitCode> {
   const read = parseRegionFile(request.file.text, request.file.folder);
-  if ('problems' in read) {
-    request.printer.problems(request.file.name, read.problems);
-    return 2;
-  }
+  if ('problems' in read) return refuseFile(request, read.problems);
   const names = read.spec.nodes.map(({ name }) => name);
   const problems = [...findOptionProblems(request, names), ...findMoveProblems(request, read.spec)];
-  if (problems.length > 0) {
-    request.printer.problems(request.file.name, problems);
-    return 2;
-  }
+  if (problems.length > 0) return refuseFile(request, problems);
   request.printer.hint(`region ${read.spec.region}: inspecting the nodes`);
   request.printer.activity('reading the state of the nodes');
   const hosts = connectHosts(read.spec, request.file.folder, selectConnectionMode(request.mode !== 'apply'));
   try {
     const settled = await settleMissingKeys(read, hosts);
-    if ('problems' in settled) {
-      request.printer.problems(request.file.name, settled.problems);
-      return 2;
-    }
+    if ('problems' in settled) return refuseFile(request, settled.problems);
     if (settled.unwritten.length > 0 && settled.silent.length === 0 && appliesWholeFile(request)) {
       request.printer.messages(`${request.file.name}: nothing was changed`, settled.unwritten);
       return 2;
@@ -85,6 +77,11 @@ export async function bootstrapRegion(request: BootstrapRequest): Promise<ExitCo
   } finally {
     await hosts.close();
   }
+}
+
+function refuseFile({ printer, file }: BootstrapRequest, problems: readonly Problem[]): ExitCode {
+  printer.problems(file.name, problems);
+  return 2;
 }
 
 /** The other runs continue with what the region has today: they compare, repair, or finish what a file has started. */
@@ -133,19 +130,9 @@ async function surveyAndBootstrap(
     ...listSurveyFindings(request, spec, surveys),
     ...returned.map((one): Message => ({ code: 'UNREACHABLE', ...one })),
   ];
-  const surveyed = buildContextFromSurveys(
-    {
-      spec,
-      passwords,
-      certificates,
-      executable: await request.executable,
-      removeForeign: request.removeForeign,
-      switchover: request.switchover,
-      adoption: request.adoption,
-      replaced: request.replaced,
-    },
-    usable,
-  );
+  const { removeForeign, switchover, adoption, replaced } = request;
+  const given = { spec, passwords, certificates, removeForeign, switchover, adoption, replaced };
+  const surveyed = buildContextFromSurveys({ ...given, executable: await request.executable }, usable);
   if ('code' in surveyed) {
     const all = [...findings, ...(usable.length === 0 ? [] : [surveyed])];
     return reportFailedPreflight({ request, installedPackages }, classifyFindings(all, accepted));
@@ -153,23 +140,13 @@ async function surveyAndBootstrap(
   // All further tests need cfha on the nodes.
   if (findings.some(({ code }) => ['NOT_BUILT', 'MACHINE_DIFFERS', 'CFHA_TOO_OLD'].includes(code)))
     return reportFailedPreflight({ request, installedPackages }, classifyFindings(findings, accepted));
-  const formerRoles = await readFormerRoles(
-    hosts,
-    usable.map(({ host }) => host),
-    spec.region,
-  );
-  const context = { ...surveyed, formerRoles };
+  const names = usable.map(({ host }) => host);
+  const context = { ...surveyed, formerRoles: await readFormerRoles(hosts, names, spec.region) };
   const log = await openRunLog(request, listSecrets(context));
+  const { printer, shouldStop: stopping } = request;
   const sideEffects = createSideEffects(
-    {
-      context,
-      hosts,
-      printer: request.printer,
-      log,
-      stopping: request.shouldStop,
-      mayRestart: request.mayRestart || request.switchover,
-    },
-    listNodesWithReplacedLast(context).flatMap(({ name }) => (usable.some(({ host }) => host === name) ? name : [])),
+    { context, hosts, printer, log, stopping, mayRestart: request.mayRestart || switchover === true },
+    listNodesWithReplacedLast(context).flatMap(({ name }) => (names.includes(name) ? name : [])),
   );
   try {
     const run = { request, installedPackages, locateKey, certificates, context, hosts, sideEffects, log };

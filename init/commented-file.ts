@@ -2,6 +2,7 @@
 // added.
 import { formatYaml } from '../lib/config-file/yaml/writer.ts';
 import { getOwn } from '../lib/own-property.ts';
+import { isMapping } from '../region/file/consistency/untyped-values.ts';
 import { listRegionFileKeys, type RegionFileKey } from '../region/file/key-list.ts';
 
 type Mapping = Readonly<Record<string, unknown>>;
@@ -91,10 +92,6 @@ function formatValue(value: unknown): string {
 }
 
 const isRequired = ({ without }: RegionFileKey): boolean => without === 'required';
-
-function isMapping(value: unknown): value is Mapping {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
 
 /**
  * Returns the keys one level below `path`, without the keys of list entries. An empty `path` means the top level of the

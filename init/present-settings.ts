@@ -7,31 +7,16 @@ import { formatServerSettings } from '../bootstrap/server/server-settings.ts';
 import { findSettingProblems } from '../region/file/consistency/settings.ts';
 import { regionFileSchema } from '../region/file/schema.ts';
 import { settingsSchema } from '../region/file/schema/settings.ts';
-import { buildRegionFile, type Answers } from './answers/questions.ts';
+import { buildRegionFile, exampleAnswers } from './answers/questions.ts';
 
 type Settings = Readonly<Record<string, string>>;
-
-/**
- * Arbitrary valid answers to the questions of `cfha init`. The region file built from these answers is only used to
- * compute cfha's default settings, which are the same for all regions.
- */
-const exampleAnswers: Answers = {
-  region: 'any',
-  nodes: 'a=192.0.2.1 b=192.0.2.2',
-  vip: '192.0.2.3/24',
-  agent: 'fence_any',
-  options: '',
-  machines: 'a=a b=b',
-  database: 'any',
-  owner: 'any',
-  clients: '192.0.2.0/24',
-};
 
 /**
  * Returns each setting for which cfha.conf has a default and the running server has another value. postgres.port has
  * the port.
  */
 function listDifferences(present: Settings): readonly Readonly<{ name: string; now: string; own: string }>[] {
+  // cfha's default settings are the same for all regions.
   const written = parseConfigText(
     formatServerSettings(regionFileSchema.parse(buildRegionFile(exampleAnswers)), { home: '' }),
   );

@@ -260,7 +260,8 @@ function deriveMonitorIntervals({ operations }: NamedResource): object {
   const monitors = operations.filter(({ name }) => name === 'monitor');
   const interval = (isPrimary: boolean) =>
     parseDurationSeconds(monitors.find((one) => (one['role'] === 'Promoted') === isPrimary)?.interval);
-  const [primary, standby] = [interval(true), interval(false)];
+  const primary = interval(true);
+  const standby = interval(false);
   const isWhole = (value: number | undefined) => Number.isInteger(value) && value !== 0;
   return isWhole(primary) && isWhole(standby) && primary !== standby ? { primary, standby } : {};
 }

@@ -34,7 +34,8 @@ export const checkReleaseCall = defineNodeCall({
   answer: z.void(),
   run: async (_, { exec }) => {
     const { adopted, former } = adoptionFiles;
-    const [present, patch] = [`${adoptionFolder}/present.xml`, `${adoptionFolder}/release.patch`];
+    const present = `${adoptionFolder}/present.xml`;
+    const patch = `${adoptionFolder}/release.patch`;
     await runChecked(exec, saveCibArgv(present));
     const reverse = await exec({ argv: ['crm_diff', '--original', adopted, '--new', former, '--no-version'] });
     // crm_diff exits with 1 for a difference.

@@ -45,7 +45,7 @@ export function buildRolesAdoptedGoals(context: RegionContext): Goal[] {
  */
 export function buildDataAdoptedGoals(context: RegionContext): Goal[] {
   if (context.adoption !== 'adopt') return [];
-  const { layout, serverFiles } = context;
+  const { layout, settingsFile } = context;
   const listUnmarked = (facts: Facts) =>
     listNodeNames(context).filter((name) => getHostFacts(facts, name).data.state === 'foreign');
   return [
@@ -58,7 +58,7 @@ export function buildDataAdoptedGoals(context: RegionContext): Goal[] {
         ...listUnmarked(facts).flatMap((on) => [
           ...listDefaultPassfileCommands(context, facts, on),
           includeSettingsCommand(on, layout.data),
-          ...serverFiles.map((file) => writeFileCommand(on, file)),
+          writeFileCommand(on, settingsFile),
           reloadCommand(context, on),
         ]),
       ],

@@ -9,6 +9,7 @@ import { executablePath } from '../../meta/executable-path.ts';
 import { readUnitProperties, unitFactsSchema } from '../../node/facts/units.ts';
 import { askProgram } from '../../lib/host/processes/ask.ts';
 import { succeeds } from '../../lib/host/processes/checked.ts';
+import { firewallScriptPath } from '../../region/inventory/paths.ts';
 
 const texts = z.array(z.string()).readonly();
 
@@ -20,7 +21,10 @@ export const unitQuestionSchema = z.object({
 
 export const unitAnswerSchema = z.object({
   units: recordOf(unitFactsSchema),
-  outdatedServices: texts,
+  /**
+   * The services that still run the former cfha executable, because they were not restarted after its replacement.
+   */
+  outdatedServices: texts.optional(),
   /** Undefined if Pacemaker does not run, or does not answer because it is starting or stopping. */
   cib: z.string().optional(),
 });
@@ -46,14 +50,33 @@ export async function readUnitsAndCib(
   };
 }
 
+/** corosync-qdevice keeps running while its host is down or refuses the node, so its unit does not show the vote. */
+const deviceVoteSchema = z.object({
+  /** The quorum host to which the running daemon is connected, if any. */
+  host: z.string().optional(),
+  /** Whether Corosync counts the vote on this node. */
+  isCast: z.boolean(),
+});
+
 export const clusterAnswerSchema = z.object({
   /** The content of corosync.conf. */
   corosync: z.string().optional(),
+  /** The hosts for which pcs on this host has an authentication token (`pcs host auth`). */
   authenticated: texts,
+  /** Whether the firewall rules that cfha has written are active. */
   firewall: z.boolean(),
-  /** What the tools of Corosync print about the quorum device. */
-  deviceVote: z.string().optional(),
+  /** Undefined without `quorum` in the region file. */
+  deviceVote: deviceVoteSchema.optional(),
 });
+
+/** `text`: the output of corosync-qdevice-tool and corosync-quorumtool. */
+export function parseDeviceVote(text: string): z.infer<typeof deviceVoteSchema> {
+  return {
+    host: /^State:\s+Connected$/m.test(text) ? /^QNetd host:\s+(\S+):\d+$/m.exec(text)?.[1] : undefined,
+    // The flags mean "alive" and "votes": corosync-quorumtool(8).
+    isCast: / A,V,.*\(local\)$/m.test(text),
+  };
+}
 
 async function askQuorumTools(exec: Exec): Promise<string> {
   const results = await Promise.all([
@@ -63,12 +86,10 @@ async function askQuorumTools(exec: Exec): Promise<string> {
   return results.map(({ stdout }) => stdout).join('\n');
 }
 
-const firewallScript = '/etc/cfha/firewall';
-
 export async function readClusterFiles(exec: Exec, hasDevice: boolean): Promise<z.infer<typeof clusterAnswerSchema>> {
   const [firewall, deviceVote] = await Promise.all([
-    exists(firewallScript) && succeeds(exec, [firewallScript, 'check']),
-    hasDevice ? askQuorumTools(exec) : undefined,
+    exists(firewallScriptPath) && succeeds(exec, [firewallScriptPath, 'check']),
+    hasDevice ? askQuorumTools(exec).then(parseDeviceVote) : undefined,
   ]);
   // The file also has the tokens, which stay on the node.
   const keys = (readText('/var/lib/pcsd/known-hosts') ?? '').match(/(?<=")[\w.-]+(?=":\s*\{)/g) ?? [];

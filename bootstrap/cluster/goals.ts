@@ -117,7 +117,7 @@ export function buildClusterCreatedGoal(context: RegionContext): Goal {
     id: 'cluster/created',
     title: `Corosync cluster "${spec.region}" exists on ${all.join(', ')}`,
     lacks: (facts) =>
-      listProblemsOnNodes(all, facts, ({ corosync }) =>
+      listProblemsOnNodes(context, facts, ({ corosync }) =>
         isRegionCluster(context, corosync) ? [] : [`no cluster "${spec.region}"`],
       ),
     // `pcs cluster setup` runs with --force, which replaces a cluster that an interrupted run left on some nodes. No
@@ -148,7 +148,7 @@ export function buildClusterStartedGoal(context: RegionContext): Goal {
     id: 'cluster/started',
     title: 'Corosync and Pacemaker run on all nodes',
     lacks: (facts) =>
-      listProblemsOnNodes(listNodeNames(context), facts, ({ units }) =>
+      listProblemsOnNodes(context, facts, ({ units }) =>
         clusterUnits.filter((unit) => getOwn(units, unit)?.active !== true).map((unit) => `${unit} does not run`),
       ),
     commands: () => [firstNodeCommand(context, 'start the cluster', pcs.clusterStartArgv(120))],
@@ -161,7 +161,7 @@ export function buildClusterEnabledGoal(context: RegionContext): Goal {
     id: 'cluster/enabled',
     title: 'Corosync and Pacemaker start at boot',
     lacks: (facts) =>
-      listProblemsOnNodes(all, facts, (host) =>
+      listProblemsOnNodes(context, facts, (host) =>
         clusterUnits
           .filter((unit) => getOwn(host.units, unit)?.enabled !== true)
           .map((unit) => `${unit} is not enabled`),

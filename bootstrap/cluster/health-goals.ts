@@ -138,7 +138,7 @@ function findPrimaryProblems({ spec }: RegionContext, facts: Facts, name: string
     ),
     // A node without Pacemaker does not try the address.
     ...Object.entries(facts.hosts).flatMap(([from, { vipAnswers, cluster }]) =>
-      lackUnless(vipAnswers || cluster === undefined, `${from}: no answer from PostgreSQL at ${vip}`),
+      lackUnless(vipAnswers === true || cluster === undefined, `${from}: no answer from PostgreSQL at ${vip}`),
     ),
   ];
 }

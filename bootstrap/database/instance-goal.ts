@@ -48,13 +48,12 @@ function listFirstInstanceCommands(context: RegionContext, host: HostFacts): Com
 
 /** Returns the commands that give the unfinished instance the configuration of its source and of the region. */
 function listConfigurationCommands(context: RegionContext, adapt: readonly Command[]): Command[] {
-  const { building, data, first } = context.layout;
+  const { layout, settingsFile } = context;
+  const { building, data, first } = layout;
   return [
     ...listCarryCommands(context, building),
     ...adapt,
-    ...context.serverFiles.map((file) =>
-      writeFileCommand(first.name, { ...file, path: file.path.replace(data, () => building) }),
-    ),
+    writeFileCommand(first.name, { ...settingsFile, path: settingsFile.path.replace(data, () => building) }),
     includeSettingsCommand(first.name, building),
     buildAccessCommand(context, building),
   ];
@@ -106,18 +105,14 @@ function listNewInstanceCommands(context: RegionContext): Command[] {
  * and repeats all commands, once the server is shut down.
  */
 function listInPlaceTakeoverCommands(context: RegionContext): Command[] {
-  const { layout, serverFiles } = context;
-  const { data, first } = layout;
-  const mark = serverFiles.filter(({ path }) => path.endsWith('/cfha.conf'));
-  const others = serverFiles.filter(({ path }) => !path.endsWith('/cfha.conf'));
+  const { data, first } = context.layout;
   return [
     ...listCarryCommands(context, data),
     ...listAdaptCommands(context, data),
-    ...others.map((file) => writeFileCommand(first.name, file)),
     includeSettingsCommand(first.name, data),
     buildAccessCommand(context, data),
     ...listDatabaseCommands(context, data),
-    ...mark.map((file) => writeFileCommand(first.name, file)),
+    writeFileCommand(first.name, context.settingsFile),
     firstNodeCommand(
       context,
       'mark the saved access rules as used',

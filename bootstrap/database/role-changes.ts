@@ -9,6 +9,7 @@ import type { RegionSpec } from '../../region/file/schema.ts';
 import type { RegionContext } from '../context.ts';
 import type { Command } from '../engine/goal.ts';
 import { runSqlArgv } from '../server/commands.ts';
+import type { ServerFacts } from '../server/facts.ts';
 import {
   formatAlterRoleSql,
   formatCreateRoleSql,
@@ -21,7 +22,7 @@ import {
   type Correction,
   type WantedRole,
 } from './roles.ts';
-import type { ServerFacts, HostFacts, Facts } from '../look/facts.ts';
+import type { HostFacts, Facts } from '../look/facts.ts';
 import { isCarried, parseAccessFile, type AccessRule } from '../../region/access/access-file.ts';
 import { needsScram } from '../../region/access/password-form.ts';
 

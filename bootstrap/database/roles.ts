@@ -190,7 +190,8 @@ export function formatRolesAndDatabasesSql(
   verifiers: Readonly<Record<string, string | undefined>>,
   kept: Readonly<Record<string, string>> = {},
 ): string {
-  const [roles, databases] = [listRoles(spec), listDatabases(spec)];
+  const roles = listRoles(spec);
+  const databases = listDatabases(spec);
   const passwords = roles.flatMap(({ name }) => {
     const verifier = getOwn(verifiers, name);
     if (verifier === undefined) return [];

@@ -9,7 +9,7 @@ import { selectUsableHosts, buildContextFromSurveys } from '../preflight/usable-
 import { surveyNodes } from '../preflight/measure/preflight-scripts.ts';
 import { settleMissingKeys } from '../missing-keys.ts';
 import type { RegionFile } from '../../region/file/region-file.ts';
-import { findUnreachedGoals } from './output/run-result.ts';
+import { findUnreachedGoals } from './goal.ts';
 import { listGoals } from '../plan.ts';
 import { createPrinter } from './output/printer.ts';
 import { createSideEffects } from './side-effects.ts';

@@ -113,7 +113,9 @@ async function reachGoal<F>(goal: Goal<F>, facts: F, sideEffects: SideEffects<F>
   for (const command of commands) {
     if (sideEffects.shouldStop()) return { ended: 'interrupted', before: `${command.on}: ${command.summary}` };
     const result = await sideEffects.act(command);
-    if (result !== undefined) return buildCommandFailedOutcome(goal, command, result.failed);
+    if (result === undefined) continue;
+    const failure = { host: command.on, goal: goal.id, command: command.summary, because: result.failed };
+    return { ended: 'failed', report: { code: 'COMMAND_FAILED', ...failure } };
   }
   const seen = await pollUntilReached(goal, facts, sideEffects);
   if ('ended' in seen) return seen;
@@ -150,7 +152,7 @@ async function pollUntilReached<F>(
     if (sideEffects.shouldStop()) return { ended: 'interrupted', before: `"${goal.title}"` };
     const seen = await sideEffects.collectFacts();
     if ('facts' in seen && goal.lacks(seen.facts).length === 0) return seen;
-    const failures = listFailures(goal, seen, before);
+    const failures = 'facts' in seen ? (goal.failures?.(seen.facts, before) ?? []) : [];
     if (failures.length > 0 || isOverdue(seen))
       return { ended: 'failed', report: await buildNotReachedMessage(goal, { seen, failures }, sideEffects) };
     const reasons = 'lost' in seen ? [formatMessage(seen.lost).says] : describeLacks(goal, seen.facts);
@@ -161,10 +163,6 @@ async function pollUntilReached<F>(
 /** Many goals are reached within seconds. Frequent looks during a longer wait would slow the nodes down. */
 const selectPause = (round: number): number => [0.5, 0.5, 1, 1, 1][round] ?? 2;
 
-function listFailures<F>(goal: Goal<F>, seen: FactsOrLostNode<F>, before: F): readonly string[] {
-  return 'facts' in seen ? (goal.failures?.(seen.facts, before) ?? []) : [];
-}
-
 /** Returns a function that tells whether the goal's time is over. */
 function startTimeLimit<F>(goal: Goal<F>, sideEffects: SideEffects<F>): (seen: FactsOrLostNode<F>) => boolean {
   const hasAdvanced = watchRecoveryRecords();
@@ -173,15 +171,6 @@ function startTimeLimit<F>(goal: Goal<F>, sideEffects: SideEffects<F>): (seen: F
     if ('facts' in seen && hasAdvanced(goal.recoveries?.(seen.facts) ?? [])) since = sideEffects.seconds();
     return sideEffects.seconds() >= since + (goal.withinSeconds ?? 0);
   };
-}
-
-function buildCommandFailedOutcome(
-  { id }: { readonly id: string },
-  command: Command,
-  because: string,
-): UnfinishedOutcome {
-  const report = { code: 'COMMAND_FAILED', host: command.on, goal: id, command: command.summary, because } as const;
-  return { ended: 'failed', report };
 }
 
 async function buildNotReachedMessage<F>(

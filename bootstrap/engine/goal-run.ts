@@ -6,18 +6,17 @@ import { predictPendingRestarts } from './applied/settings.ts';
 import { reachGoals, type GoalLoopOutcome, type SideEffects } from './goal-loop.ts';
 import type { Overview } from './output/plan-text.ts';
 import { buildOverview, isEmptyOverview, isNewRegion, printOverview } from './output/overview.ts';
-import { findUnreachedGoals, printDrift, printPlan, reportUnfinished } from './output/run-result.ts';
+import { printDrift, printPlan, reportUnfinished } from './output/run-result.ts';
 import { issueCertificates } from '../../region/certificates/authority.ts';
 import { listCertificateFiles, type RegionContext } from '../context.ts';
-import type { ExitCode } from '../exit-code.ts';
 import type { Facts } from '../look/facts.ts';
 import { formatMessage, isDriftNote, type Message } from '../../region/messages.ts';
-import type { Goal } from './goal.ts';
+import { findUnreachedGoals, type Goal } from './goal.ts';
 import { classifyFindings, reportFailedPreflight } from '../preflight/classified-findings.ts';
 import { addConfigurationFindings } from '../preflight/findings/settings/configuration.ts';
 import { lockIdleNodes } from './procedure-guard.ts';
 import { describeRegion } from '../../region/file/schema.ts';
-import type { BootstrapRunContext } from '../request.ts';
+import type { BootstrapRunContext, ExitCode } from '../request.ts';
 
 /** The parts of a run in which a region and a pair of sites differ. */
 export type RunSteps<F extends Facts> = {

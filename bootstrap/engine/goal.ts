@@ -71,3 +71,19 @@ export function describeLacks<F>(goal: Goal<F>, facts: F): readonly string[] {
   const summary = lacks.length === 0 ? [] : (goal.summarizeLacks?.(facts) ?? []);
   return summary.length === 0 ? lacks : summary;
 }
+
+export type UnreachedGoal<F = Facts> = {
+  readonly goal: Goal<F>;
+  readonly lacks: readonly string[];
+  readonly restarts: readonly string[];
+};
+
+/**
+ * Returns each goal that the nodes have not reached. `lacks`: how the nodes differ from that state. `restarts`: the
+ * resources or servers that its commands restart.
+ */
+export function findUnreachedGoals<F>(goals: readonly Goal<F>[], facts: F): UnreachedGoal<F>[] {
+  return goals
+    .map((goal) => ({ goal, lacks: goal.lacks(facts), restarts: goal.restarts?.(facts) ?? [] }))
+    .filter(({ lacks }) => lacks.length > 0);
+}

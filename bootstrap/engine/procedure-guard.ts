@@ -57,7 +57,8 @@ function judgeRecord(host: string, text: string, request: GuardedRequest): Messa
 
 /** In a stopped region, bootstrap would start the cluster and wait for a primary in vain. */
 async function findStop({ run }: Pick<Hosts, 'run'>, host: string): Promise<Message | undefined> {
-  const [code, timeoutMs] = ['REGION_STOPPED', 660_000] as const;
+  const code = 'REGION_STOPPED';
+  const timeoutMs = 660_000;
   const removal = await run(host, { argv: ['ls', removalFile], timeoutMs });
   if (removal.stdout.trim() === removalFile)
     return { code, host, by: 'an unfinished cfha remove', command: 'that command again' };

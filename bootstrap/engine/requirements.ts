@@ -12,16 +12,17 @@ export const listNodeNames = ({ spec }: RegionContext): readonly string[] => spe
 
 export const lackUnless = (holds: boolean, what: string): string[] => (holds ? [] : [what]);
 
-/** Calls `missing` for each node, and returns one line "NODE: PROBLEM" for each problem that the function returns. */
-export function listProblemsOnNodes(
-  names: readonly string[],
-  facts: Facts,
-  missing: (host: HostFacts, name: string) => readonly string[],
-): string[] {
-  return names.flatMap((name) => missing(getHostFacts(facts, name), name).map((what) => `${name}: ${what}`));
+type ListForNode<T> = (host: HostFacts, name: string) => readonly T[];
+
+/** Calls `list` with the facts of each node, and joins the results. */
+export function collectFromNodes<T>(context: RegionContext, facts: Facts, list: ListForNode<T>): T[] {
+  return listNodeNames(context).flatMap((name) => list(getHostFacts(facts, name), name));
 }
 
-type ListForNode<T> = (host: HostFacts, name: string) => readonly T[];
+/** Returns one line "NODE: PROBLEM" for each problem that `list` finds on a node. */
+export function listProblemsOnNodes(context: RegionContext, facts: Facts, list: ListForNode<string>): string[] {
+  return collectFromNodes(context, facts, (host, name) => list(host, name).map((what) => `${name}: ${what}`));
+}
 
 type Requirement = Pick<Goal, 'lacks' | 'commands'>;
 
@@ -31,14 +32,12 @@ export function requireOnEachNode(
   listProblems: ListForNode<string>,
   listCommands: ListForNode<Command>,
 ): Requirement {
-  const names = listNodeNames(context);
   return {
-    lacks: (facts) => listProblemsOnNodes(names, facts, listProblems),
+    lacks: (facts) => listProblemsOnNodes(context, facts, listProblems),
     commands: (facts) =>
-      names.flatMap((name) => {
-        const host = getHostFacts(facts, name);
-        return listProblems(host, name).length === 0 ? [] : listCommands(host, name);
-      }),
+      collectFromNodes(context, facts, (host, on) =>
+        listProblems(host, on).length === 0 ? [] : listCommands(host, on),
+      ),
   };
 }
 

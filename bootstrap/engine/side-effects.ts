@@ -4,21 +4,18 @@ import type { Hosts } from '../../lib/host/hosts.ts';
 import type { Result } from '../../lib/host/processes/exec.ts';
 import type { Log } from '../../lib/host/log.ts';
 import { hideSecretArguments, maskSecrets } from '../../lib/host/log.ts';
-import type { RegionContext } from '../context.ts';
-import { listSecrets } from './secrets.ts';
-import type { HostFacts } from '../look/facts.ts';
+import { listSecrets, type RegionContext } from '../context.ts';
+import { toHostFacts, type HostFacts } from '../look/facts.ts';
 import type { Command } from './goal.ts';
 import type { Printer } from './output/printer.ts';
 import { splitIntoLines } from './progress.ts';
 import { printedStateNames, type SideEffects } from './goal-loop.ts';
-import { toHostFacts } from '../look/facts-reader.ts';
 import type { Message } from '../../region/messages.ts';
 import { moveSecretsToInput } from './secret-parameters.ts';
 import { buildCallCommand } from '../../lib/host/node-calls/call.ts';
 import { lookCall } from '../look/call.ts';
 import type { KnownHash } from '../look/files.ts';
-import { buildLookRequest } from '../look/look-request.ts';
-import { takeLook } from '../look/take-look.ts';
+import { buildLookRequest, takeLook } from '../look/look-request.ts';
 
 export type SideEffectOptions = {
   readonly context: RegionContext;
@@ -35,24 +32,20 @@ export function createSideEffects(given: SideEffectOptions, names: readonly stri
   // The hash of each node's cfha executable. The next call passes the hash back, so that the node need not hash an
   // unchanged file again.
   const known = new Map<string, KnownHash | undefined>();
-  const collectHostFacts = async (name: string): Promise<{ name: string; host: HostFacts } | { lost: Message }> => {
-    const request = {
-      ...buildLookRequest(context.spec, context.layout, name, context),
-      known: known.get(name),
-    };
+  const lookAt = async (name: string): Promise<{ name: string; host: HostFacts } | { lost: Message }> => {
+    const request = { ...buildLookRequest(context.spec, context.layout, name, context), known: known.get(name) };
     const seen = await takeLook(hosts, name, lookCall, buildCallCommand(lookCall, request));
     if ('lost' in seen) return seen;
-    const { answer } = seen;
-    known.set(name, answer.known);
-    return { name, host: toHostFacts(answer, context.spec.cluster.resources.postgresql) };
+    known.set(name, seen.answer.known);
+    return { name, host: toHostFacts(seen.answer, context.spec.cluster.resources.postgresql) };
   };
   return {
     collectFacts: async () => {
-      const answers = await Promise.all(names.map(collectHostFacts));
-      const lost = answers.flatMap((answer) => ('lost' in answer ? [answer.lost] : []))[0];
-      if (lost !== undefined) return { lost };
-      const seen = answers.flatMap((answer) => ('host' in answer ? [[answer.name, answer.host] as const] : []));
-      return { facts: { hosts: Object.fromEntries(seen) } };
+      const answers = await Promise.all(names.map(lookAt));
+      const lost = answers.find((answer) => 'lost' in answer);
+      if (lost !== undefined) return lost;
+      const seen = answers.filter((answer) => 'host' in answer);
+      return { facts: { hosts: Object.fromEntries(seen.map(({ name, host }) => [name, host])) } };
     },
     ...createCommandSideEffects({ ...given, secrets: listSecrets(context) }),
     test: async (goal, facts) => goal.test?.(hosts, facts),
@@ -108,7 +101,7 @@ export function createCommandSideEffects({
         log.write('notes', { notes });
         printer.notes({ accepted: [], notes });
       }
-      return failed === undefined ? undefined : { failed: failed };
+      return failed === undefined ? undefined : { failed };
     },
     wait: (seconds, condition) => {
       if (condition !== printedCondition) showDetail(`waiting: ${condition}`);

@@ -11,6 +11,8 @@ export type WantedFile = FileDestination & {
   readonly readerInputs?: readonly ReaderInput[];
 };
 
+export const writtenByBootstrap = '# Written by cfha bootstrap: change the region file, not this one.\n';
+
 type Rights = Partial<Pick<WantedFile, 'mode' | 'owner'>>;
 
 /** By default the file belongs to root, and every user may read it. */

@@ -9,10 +9,9 @@ import type { RegionFile } from '../../region/file/region-file.ts';
 import type { Message } from '../../region/messages.ts';
 import type { GoalLoopOutcome } from '../engine/goal-loop.ts';
 import { reportOutcome, reportUnfinished } from '../engine/output/run-result.ts';
-import type { ExitCode } from '../exit-code.ts';
 import type { Facts } from '../look/facts.ts';
 import { isRegionBuilt } from '../preflight/preflight.ts';
-import type { BootstrapRunContext } from '../request.ts';
+import type { BootstrapRunContext, ExitCode } from '../request.ts';
 import { asServiceUserArgv } from '../server/commands.ts';
 
 /** With a source, the applications wait for the region, or have come back to it already. */

@@ -28,7 +28,8 @@ function readOwnUuids(): readonly string[] {
 }
 
 async function identify(device: Device, plugs: readonly string[], exec: Exec): Promise<Identity> {
-  const [own, [plug, ...more]] = [readOwnUuids(), plugs];
+  const own = readOwnUuids();
+  const [plug, ...more] = plugs;
   if (!knowsUuids(device) || own.length === 0 || plug === undefined || more.length > 0) return 'untold';
   const needsList = parseUuid(plug) === undefined && listsUuids(device);
   return compareUuids(findMachineUuid(plug, needsList ? await listMachines(device, exec) : ''), own);

@@ -1,8 +1,6 @@
 // Measures the size of a host: processors, memory, and the disk space for the operating system, the data and the WAL
 // archive. The measurement changes nothing.
-import { statSync } from 'node:fs';
 import { z } from 'zod';
-import { readOrUndefined } from '../../lib/host/files/bounded-read.ts';
 import { isDirectory, readText, realPath } from '../../lib/host/files/disk.ts';
 import { callWith, defineNodeCall } from '../../lib/host/node-calls/call.ts';
 import { OperationalError, type Argv, type Exec } from '../../lib/host/processes/exec.ts';
@@ -10,6 +8,7 @@ import { recordOf } from '../../lib/record-schema.ts';
 import { measureFileSystem } from '../../node/facts/file-system.ts';
 import type { RegionSpec } from '../../region/file/schema.ts';
 import { serviceUser } from '../server/data-directory.ts';
+import { isBlockDevice } from '../storage/block-device.ts';
 
 /** All sizes are bytes. A value is undefined if the host has not reported it. */
 export const capacitySchema = z.object({
@@ -77,11 +76,10 @@ function measureArchive(archive: z.infer<typeof archiveSchema>, exec: Exec): Pro
 
 /** Runs on a node, as root. */
 export async function measureCapacity({ device = '', archive }: CapacityRequest, exec: Exec): Promise<Capacity> {
-  const isDevice = readOrUndefined(() => statSync(device))?.isBlockDevice() === true;
   const [processors, deviceBytes, archiveRoom] = await Promise.all([
     // Unlike os.availableParallelism(), nproc ignores the CPU quota of the login's control group.
     askNumber(exec, ['nproc']),
-    isDevice ? askNumber(exec, ['blockdev', '--getsize64', device]) : undefined,
+    isBlockDevice(device) ? askNumber(exec, ['blockdev', '--getsize64', device]) : undefined,
     archive && measureArchive(archive, exec),
   ]);
   const systems = ['/var/lib', '/var/log'].map(measureFileSystem);

@@ -14,6 +14,7 @@ import { recordOf } from '../../lib/record-schema.ts';
 import { executablePath } from '../../meta/executable-path.ts';
 import { readInterfaces, resolveNames } from '../../node/facts/network.ts';
 import { findNameOfId, readRights } from '../../node/facts/owners.ts';
+import { groupLogDirectory } from '../../region/inventory/paths.ts';
 import { labelFactsSchema, labelQuestionSchema, readLabels } from '../storage/labels.ts';
 import { readWalPlaceFacts, walVolumeFactSchema } from '../storage/wal-volume/volume-facts.ts';
 import {
@@ -34,7 +35,6 @@ const nodeQuestionSchema = z.object({
   names: texts,
   hasQuorumDevice: z.boolean(),
   hasRoutes: z.boolean(),
-  logDirectory: z.string(),
   version: z.number(),
   extensions: texts,
   postgres: postgresQuestionSchema,
@@ -61,14 +61,19 @@ const nodeAnswerSchema = z.object({
   ...clusterAnswerSchema.shape,
   ...deviceFactsSchema.shape,
   ...labelFactsSchema.shape,
+  /** The addresses to which each node's name resolves on this host, by name. */
   names: recordOf(texts),
+  /** The IP addresses of this host's interfaces. */
   addresses: texts,
+  /** Undefined if no node has `routes` in the region file. */
   routes: z.array(z.object({ to: z.string(), via: z.string() })).exactOptional(),
-  missingExtensions: texts,
+  /** Extensions in the region file whose packages are missing on this host. */
+  missingExtensions: texts.optional(),
+  /** The owner, group and mode of the directory for `postgres.log.group`, such as `postgres:adm 2750`. */
   logDirectory: z.string().optional(),
   walVolume: z.array(walVolumeFactSchema).readonly().optional(),
 });
-type NodeAnswer = z.infer<typeof nodeAnswerSchema>;
+export type NodeAnswer = z.infer<typeof nodeAnswerSchema>;
 
 export const lookAnswerSchema = unitAnswerSchema.extend({
   files: recordOf(fileFactsSchema),
@@ -87,7 +92,6 @@ async function readRoutes(exec: Exec): Promise<Pick<NodeAnswer, 'routes'>> {
   return routes.length === 0 ? {} : { routes };
 }
 
-/** Returns a text such as `postgres:adm 2750`. */
 async function describeRights(exec: Exec, path: string): Promise<string | undefined> {
   const rights = readRights(path);
   if (rights === undefined) return undefined;
@@ -110,7 +114,7 @@ async function readNode(exec: Exec, question: NodeQuestion, user: string): Promi
     resolveNames(exec, question.names),
     readInterfaces(exec),
     question.hasRoutes ? readRoutes(exec) : {},
-    describeRights(exec, question.logDirectory),
+    describeRights(exec, groupLogDirectory),
   ]);
   return {
     ...cluster,

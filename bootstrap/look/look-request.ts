@@ -1,4 +1,7 @@
-// Derives from the region file what the look (call.ts) reads on a node.
+// Derives from the region file what the look (call.ts) reads on a node, and runs it there.
+import { findConnectionError, type Hosts } from '../../lib/host/hosts.ts';
+import { buildCallCommand, parseCallAnswer, type NodeCall } from '../../lib/host/node-calls/call.ts';
+import { timeoutExitCode } from '../../lib/host/processes/exec.ts';
 import {
   listAgentParameters,
   listClientHostNames,
@@ -7,14 +10,16 @@ import {
   type RegionSpec,
 } from '../../region/file/schema.ts';
 import type { NodeLayout } from '../../region/inventory/node-layout.ts';
-import { certificateFilePath, groupLogDirectory, listComparedFiles } from '../../region/inventory/paths.ts';
+import { certificateFilePath, listComparedFiles } from '../../region/inventory/paths.ts';
+import type { Message } from '../../region/messages.ts';
 import { findRepository, pgbackrestArgv, repositoryFiles } from '../../region/repository/repository.ts';
 import type { RegionContext } from '../context.ts';
 import { serviceUser } from '../server/data-directory.ts';
+import { formatServerFactsSql } from '../server/facts.ts';
 import { jobFilePaths, jobs } from '../services/jobs.ts';
 import { monitoringUnits } from '../services/monitoring.ts';
 import { listDatabases } from '../database/roles.ts';
-import { buildSbdQuestion, sbdSettingsPath, sbdUnit } from '../fencing/sbd/settings.ts';
+import { sbdSettingsPath, sbdUnit } from '../fencing/sbd/settings.ts';
 import { buildLabelQuestion } from '../storage/selinux.ts';
 import { deriveNodeStorage, deriveWalStorage, findWalVolume, listMounts } from '../storage/mounts.ts';
 import {
@@ -25,7 +30,6 @@ import {
   pruneTimerUnit,
 } from '../backup/archive/files.ts';
 import type { LookRequest, NodeQuestion } from './call.ts';
-import { formatServerFactsSql } from '../server/facts-sql.ts';
 
 const clusterUnits = ['pcsd', 'corosync', 'pacemaker', 'corosync-qdevice', 'cfha-routes', 'cfha-firewall'].map(
   (name) => `${name}.service`,
@@ -55,7 +59,8 @@ function buildPostgresQuestion(
   { formerRoles, adoption }: Run,
 ): NodeQuestion['postgres'] {
   const { data, bindir, building } = layout;
-  const [repository, volume] = [findRepository(spec), findWalVolume(spec)];
+  const repository = findRepository(spec);
+  const volume = findWalVolume(spec);
   const certificate = usesTls(spec) ? certificateFilePath(layout) : undefined;
   return {
     data,
@@ -79,6 +84,7 @@ export function buildLookRequest(
   name = layout.first.name,
   run: Run = {},
 ): LookRequest & Readonly<{ node: NodeQuestion }> {
+  const { sbd, watchdog } = spec.fencing;
   const timers = findOwnArchive(spec) === undefined ? [] : [pruneTimerUnit];
   return {
     user: serviceUser,
@@ -89,7 +95,6 @@ export function buildLookRequest(
       names: [...new Set([...listHostsToResolve(spec).map((host) => host.name), ...listClientHostNames(spec)])],
       hasQuorumDevice: spec.quorum !== undefined,
       hasRoutes: spec.nodes.some(({ routes }) => routes.length > 0),
-      logDirectory: groupLogDirectory,
       version: layout.version,
       extensions: [...new Set(listDatabases(spec).flatMap(({ extensions }) => extensions))],
       postgres: buildPostgresQuestion(spec, layout, run),
@@ -97,9 +102,35 @@ export function buildLookRequest(
         mounts: listMounts(spec, layout, name),
         storage: deriveNodeStorage(spec, layout, name),
         walStorage: deriveWalStorage(spec, name),
-        sbd: buildSbdQuestion(spec, layout),
+        sbd: {
+          watchdog: sbd?.watchdog ?? watchdog?.device ?? '',
+          disks: sbd?.disks ?? [],
+          settings: sbdSettingsPath(layout),
+        },
       },
       labels: buildLabelQuestion(spec, layout, name),
     },
   };
+}
+
+/**
+ * The programs of a look have their own, shorter limits. This one ends a look that reads a file on a disk that hangs.
+ * It applies on the node, so that the look does not keep the node's lock.
+ */
+const limitSeconds = 180;
+const timeoutCodes = [timeoutExitCode, 137];
+
+/** Tells a host that is lost from a look that has failed: throws `OperationalError` for the latter. */
+export async function takeLook<Answer>(
+  { run }: Pick<Hosts, 'run'>,
+  host: string,
+  call: Pick<NodeCall<unknown, Answer>, 'name' | 'answer'>,
+  { argv, input }: ReturnType<typeof buildCallCommand>,
+): Promise<{ readonly answer: Answer } | { readonly lost: Message }> {
+  const result = await run(host, { argv: ['timeout', '-k', '1', String(limitSeconds), ...argv], input });
+  const because = timeoutCodes.includes(result.code ?? 0)
+    ? `its state was not read within ${limitSeconds} s; one of its disks may hang`
+    : findConnectionError(result);
+  if (because !== undefined) return { lost: { code: 'UNREACHABLE', host, because } };
+  return { answer: parseCallAnswer(call, result) };
 }

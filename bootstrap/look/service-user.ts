@@ -54,12 +54,17 @@ type Question = z.infer<typeof postgresQuestionSchema>;
 
 export const postgresAnswerSchema = z.object({
   data: dataFactsSchema,
+  /** The content of pg_hba.conf; undefined if it is missing, not readable or not a regular file. */
   access: z.string().optional(),
+  /** The configuration files that `cfha adopt` has yet to move into the data directory. */
   outerPaths: serverPathsSchema.optional(),
   /** The JSON of the query. Undefined if no server runs, and empty if it has not answered. */
   server: z.string().optional(),
+  /** Installed extensions by database, only for databases that have `extensions` in the region file. */
   extensions: recordOf(texts).optional(),
+  /** Whether this host gets an answer from PostgreSQL at the clients' virtual IP. */
   vipAnswers: z.boolean().optional(),
+  /** The programs in archive_command and restore_command that the service user can run. */
   runnablePrograms: texts.optional(),
   archive: archiveAnswerSchema.optional(),
   /** The output of pgBackRest. */

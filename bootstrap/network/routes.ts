@@ -2,7 +2,7 @@
 import { formatUnit, startAtBoot } from '../../lib/host/system-files/unit-text.ts';
 import { routesScriptPath, routesUnitPath } from '../../region/inventory/paths.ts';
 import type { Node } from '../../region/file/schema.ts';
-import { buildWantedFile, type WantedFile } from '../engine/wanted-file.ts';
+import { buildWantedFile, writtenByBootstrap, type WantedFile } from '../engine/wanted-file.ts';
 
 /**
  * Returns the script and the systemd unit that add a node's static routes at each boot. Unlike network configuration
@@ -15,11 +15,14 @@ export function listRouteFiles({ name, routes }: Node): WantedFile[] {
     ({ to, via, device }) =>
       `ip route replace ${to} via ${via}${device === undefined ? '' : ` dev ${device}`} proto static\n`,
   );
-  const head = '# Written by cfha bootstrap: change the region file, not this one.\n';
-  const script = `#!/bin/sh\n${head}set -eu\n${all.join('')}`;
+  const script = `#!/bin/sh\n${writtenByBootstrap}set -eu\n${all.join('')}`;
   return [
     { path: routesScriptPath, content: script, mode: '0755', description: `the routes of ${name}` },
-    { path: routesUnitPath, content: head + routesUnitText, description: 'the systemd unit of the routes' },
+    {
+      path: routesUnitPath,
+      content: writtenByBootstrap + routesUnitText,
+      description: 'the systemd unit of the routes',
+    },
   ].map(buildWantedFile);
 }
 

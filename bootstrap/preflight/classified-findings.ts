@@ -1,8 +1,7 @@
 // Sorts the results (findings) of bootstrap's preflight checks by their effect on the run, and prints a failed
 // preflight.
-import type { ExitCode } from '../exit-code.ts';
 import { isNote, isPreflightWarningCode, type Message } from '../../region/messages.ts';
-import type { BootstrapRunContext } from '../request.ts';
+import type { BootstrapRunContext, ExitCode } from '../request.ts';
 
 /** The findings of the preflight: those that block the run, the accepted warnings, and the notes. */
 export type ClassifiedFindings = {

@@ -1,12 +1,10 @@
 // Selects the hosts on which commands run as root, and derives paths and versions from their installed software
 // (hosts/survey.ts).
 import { selectCommonDialect } from '../../lib/pacemaker/dialect.ts';
-import { buildRegionContext, type AdoptionMode, type RegionContext, type CfhaExecutable } from '../context.ts';
+import { buildRegionContext, type RegionContext, type CfhaExecutable, type RegionContextInput } from '../context.ts';
 import { buildNoPostgresFinding } from './findings/node-differences.ts';
 import type { SurveyResult } from './findings/hosts.ts';
 import { findNodeLayout, selectServerVersion } from '../../region/inventory/node-layout.ts';
-import type { Certificates } from '../../region/certificates/certificate.ts';
-import type { Passwords } from '../../region/file/passwords.ts';
 import type { Message } from '../../region/messages.ts';
 import type { RegionSpec } from '../../region/file/schema.ts';
 import type { Survey } from '../hosts/survey.ts';
@@ -21,16 +19,9 @@ export function selectUsableHosts(surveys: Readonly<Record<string, SurveyResult>
   );
 }
 
-type SurveyedRegionInput = {
-  readonly spec: RegionSpec;
-  readonly passwords: Passwords;
-  readonly certificates: Certificates;
+type SurveyedRegionInput = Omit<RegionContextInput, 'layout' | 'dialect' | 'executable'> & {
   /** The cfha executable for the nodes; undefined if the executable on the nodes is not to be checked. */
   readonly executable: CfhaExecutable | undefined;
-  readonly switchover?: boolean;
-  readonly removeForeign?: boolean;
-  readonly adoption?: AdoptionMode | undefined;
-  readonly replaced?: string | undefined;
 };
 
 /** Returns the region's context, or the message NO_SERVER if the hosts have no common version of PostgreSQL. */

@@ -62,7 +62,8 @@ function openPgbackrestBackup({ archive: stanza, config, id }: Backup): Reader {
   const ask = (words: readonly string[], maxBytes?: number) =>
     readOutput(['pgbackrest', ...options, ...words], maxBytes);
   const readStored = (label: string, path: string): Buffer | undefined => {
-    const [name, folder] = [basename(path), dirname(`backup/${stanza}/${label}/pg_data/${path}`)];
+    const name = basename(path);
+    const folder = dirname(`backup/${stanza}/${label}/pg_data/${path}`);
     const filter = `--filter=^${name}([.](gz|bz2|lz4|zst))?$`;
     const file = ask(['repo-ls', filter, folder])?.toString().trim();
     const input = file ? ask(['repo-get', `${folder}/${file}`]) : undefined;

@@ -22,7 +22,9 @@ export function listRestoreFindings(context: RegionContext, evidence: RestoreEvi
   const { source, found, own } = evidence;
   const obstacle = findUnusableSource(context, evidence);
   if (obstacle !== undefined) return [obstacle];
-  const [place, { to }, { plan }] = [describePlace(source.place), source, found];
+  const place = describePlace(source.place);
+  const { to } = source;
+  const { plan } = found;
   if (plan === undefined || isBeyondArchive(found))
     return [{ code: 'BACKUP_OUT_OF_REACH', to, place, reach: describeReach(found) }];
   const backup = `${cleanLine(plan.backup)} (${formatSize(plan.bytes)})`;

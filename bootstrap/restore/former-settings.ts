@@ -37,7 +37,8 @@ export const collectSettingsCall = defineNodeCall({
     const read = (name: string): string => readOptional(`${building}/${name}`);
     const write = (name: string, text: string): void =>
       replaceFile(`${building}/${name}`, text, { ...getOwnIdentity(), mode: 0o600 });
-    const [former, record] = [read('cfha.conf'), read('cfha-server.json')];
+    const former = read('cfha.conf');
+    const record = read('cfha-server.json');
     const prepared = readNames(`${building}/pg_twophase`).length;
     const isShort = prepared > 0 && parseValues(read(auto)).get('max_prepared_transactions') === String(prepared);
     write(auto, read(`${auto}.cfha-original`) + (isShort ? `\nmax_prepared_transactions = ${2 * prepared}\n` : ''));

@@ -42,7 +42,6 @@ function findAccessDifferences(context: RegionContext, host: HostFacts): readonl
 
 export function buildAccessWrittenGoal(context: RegionContext): Goal {
   const { accessFile } = context;
-  const all = listNodeNames(context);
   const commands = (on: string, host: HostFacts): Command[] => {
     const { text, removed } = mergeHostAccess(context, host);
     const copies = removed.length > 0;
@@ -58,16 +57,18 @@ export function buildAccessWrittenGoal(context: RegionContext): Goal {
   return {
     id: 'postgres/access',
     title: 'the access rules of the region file are in force',
-    lacks: (facts) => listProblemsOnNodes(all, facts, (host) => findAccessDifferences(context, host)),
+    lacks: (facts) => listProblemsOnNodes(context, facts, (host) => findAccessDifferences(context, host)),
     effects: (facts) =>
-      listProblemsOnNodes(all, facts, (host) => {
+      listProblemsOnNodes(context, facts, (host) => {
         const { former, removed } = mergeHostAccess(context, host);
         return [...former, ...removed.map(({ record }) => record)].map(
           (record) => `${describeRecord(record)} no longer applies to clients`,
         );
       }),
     commands: (facts) => {
-      const open = all.filter((name) => findAccessDifferences(context, getHostFacts(facts, name)).length > 0);
+      const open = listNodeNames(context).filter(
+        (name) => findAccessDifferences(context, getHostFacts(facts, name)).length > 0,
+      );
       return [
         ...open.map((name) => testNewFilesCommand(context, name, getHostFacts(facts, name))),
         ...open.flatMap((name) => commands(name, getHostFacts(facts, name))),

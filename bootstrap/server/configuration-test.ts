@@ -121,7 +121,8 @@ const quoteEnd = ({ stderr }: Result): string => stderr.trim().split('\n').slice
 
 async function runTest(bench: Bench, test: ConfigurationTest): Promise<void> {
   const { work, run } = bench;
-  const [postgres, data] = [`${test.bindir}/postgres`, test.instance?.data ?? ''];
+  const postgres = `${test.bindir}/postgres`;
+  const data = test.instance?.data ?? '';
   const main = arrangeFiles(`${work}/view`, test);
   const major = await writeControlFile(bench, test.bindir, data);
   const options = listServerOptions(test, { work, main, major });

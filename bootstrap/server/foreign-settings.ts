@@ -2,8 +2,9 @@
 // SYSTEM. Such settings are called foreign, because they do not come from the region file.
 import { getOwn } from '../../lib/own-property.ts';
 import type { RegionContext } from '../context.ts';
+import type { SettingLine } from './facts.ts';
 import { formatServerSettings, parseValues } from './server-settings.ts';
-import type { HostFacts, SettingLine } from '../look/facts.ts';
+import type { HostFacts } from '../look/facts.ts';
 import { reservedSettings } from '../../region/file/schema/settings.ts';
 
 /** Settings that initdb writes into postgresql.conf, with their value; undefined if the value depends on the host. */

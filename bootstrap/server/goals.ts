@@ -11,12 +11,14 @@ import {
   requireOnEachNode,
   isFileUpToDate,
   listProblemsOnNodes,
-  listNodeNames,
   writeFileCommand,
+  lackUnless,
+  collectFromNodes,
 } from '../engine/requirements.ts';
-import { getHostFacts, type Facts, type HostFacts, type PendingSetting, type ServerFacts } from '../look/facts.ts';
+import type { Facts, HostFacts } from '../look/facts.ts';
 import type { Command, Goal } from '../engine/goal.ts';
 import { reloadCommand } from './commands.ts';
+import type { PendingSetting, ServerFacts } from './facts.ts';
 import { formatLogDirectoryRights, formatLogDirectoryRule, listLogrotateFiles } from './server-log.ts';
 import { isManagedByPacemaker } from '../database/standby-goals.ts';
 import { standbyLimitNames, parseIntegerSetting } from '../../lib/postgres/settings/standby-limits.ts';
@@ -32,18 +34,19 @@ function describeRefusedLines({ data }: NodeLayout, { settingLines = [] }: HostF
 }
 
 export function buildSettingsWrittenGoal(context: RegionContext): Goal {
-  const { layout, serverFiles } = context;
-  const all = listNodeNames(context);
-  // Without a data directory nothing is compared: a later goal creates the instance with these files.
-  const missing = (host: HostFacts) =>
-    host.data.state === 'ours' ? serverFiles.filter((file) => !isFileUpToDate(file, host)) : [];
-  const changesFiles = (host: HostFacts) => missing(host).length + listSettingsToRemove(context, host).length > 0;
+  const { layout, settingsFile } = context;
+  // Without a data directory nothing is compared: a later goal creates the instance with this file.
+  const isOutdated = (host: HostFacts): boolean => host.data.state === 'ours' && !isFileUpToDate(settingsFile, host);
+  const listEdits = (host: HostFacts, on: string): Command[] => [
+    ...(isOutdated(host) ? [writeFileCommand(on, settingsFile)] : []),
+    ...listSettingRemovalCommands(context, on, host),
+  ];
   return {
     id: 'postgres/settings',
     title: 'the settings match the region file',
     lacks: (facts) =>
-      listProblemsOnNodes(all, facts, (host) => [
-        ...missing(host).map((file) => `${file.path} differs`),
+      listProblemsOnNodes(context, facts, (host) => [
+        ...lackUnless(!isOutdated(host), `${settingsFile.path} differs`),
         ...describeRefusedLines(layout, host),
         ...listSettingsToRemove(context, host).map(
           ({ file, line, name }) => `${file} line ${String(line)} sets ${name}, and will be removed`,
@@ -52,18 +55,13 @@ export function buildSettingsWrittenGoal(context: RegionContext): Goal {
       ]),
     withinSeconds: 10,
     commands: (facts) => [
-      ...all
-        .filter((name) => changesFiles(getHostFacts(facts, name)))
-        .map((name) => testNewFilesCommand(context, name, getHostFacts(facts, name))),
-      ...all.flatMap((name) => {
-        const host = getHostFacts(facts, name);
-        const { server, unloadedFiles } = host;
-        const files = [
-          ...missing(host).map((file) => writeFileCommand(name, file)),
-          ...listSettingRemovalCommands(context, name, host),
-        ];
-        const needsReload = files.length > 0 || unloadedFiles.length > 0;
-        return needsReload && server.state !== 'stopped' ? [...files, reloadCommand(context, name)] : files;
+      ...collectFromNodes(context, facts, (host, on) =>
+        listEdits(host, on).length === 0 ? [] : [testNewFilesCommand(context, on, host)],
+      ),
+      ...collectFromNodes(context, facts, (host, on) => {
+        const edits = listEdits(host, on);
+        const needsReload = edits.length > 0 || host.unloadedFiles.length > 0;
+        return needsReload && host.server.state !== 'stopped' ? [...edits, reloadCommand(context, on)] : edits;
       }),
     ],
   };
@@ -148,8 +146,7 @@ export function buildLogRotatedGoals(context: RegionContext): Goal[] {
  */
 export function buildNoPendingRestartGoal(context: RegionContext): Goal {
   const findOpen = (facts: Facts) =>
-    listNodeNames(context).flatMap((name) => {
-      const { pendingRestart, server } = getHostFacts(facts, name);
+    collectFromNodes(context, facts, ({ pendingRestart, server }, name) => {
       const settings = pendingRestart.filter((one) => !isKeptForDelay(context, name, one));
       return isManagedByPacemaker(context, facts) && settings.length > 0 ? [{ name, settings, server }] : [];
     });

@@ -43,7 +43,7 @@ export function formatHostAccess(context: RegionContext, host: HostFacts): strin
 
 /** Returns the test of whether PostgreSQL would start on a node with the new cfha.conf and pg_hba.conf. */
 export function buildNewFilesTest(context: RegionContext, host: HostFacts, mustPass = false) {
-  const { spec, layout, serverFiles } = context;
+  const { spec, layout, settingsFile } = context;
   const keepsOtherFiles = hasRegionData(context, host) && context.removeForeign !== true;
   const config = host.outerPaths?.config_file ?? `${layout.data}/postgresql.conf`;
   return buildConfigurationTest({
@@ -51,7 +51,7 @@ export function buildNewFilesTest(context: RegionContext, host: HostFacts, mustP
     user: serviceUser,
     instance: keepsOtherFiles ? { data: layout.data, config } : undefined,
     startOptions: listAgentParameters(spec)['start_opt'],
-    newFiles: { settings: serverFiles.map(({ content }) => content).join(''), access: formatHostAccess(context, host) },
+    newFiles: { settings: settingsFile.content, access: formatHostAccess(context, host) },
     mustPass,
   });
 }

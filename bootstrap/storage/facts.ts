@@ -5,6 +5,7 @@ import { readOrUndefined } from '../../lib/host/files/bounded-read.ts';
 import { readText } from '../../lib/host/files/disk.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { recordOf } from '../../lib/record-schema.ts';
+import { watchdogLevelHeader } from '../fencing/sbd/settings.ts';
 import { diskSchema, readStorageFacts, storageFactsSchema } from './block-device.ts';
 import { mountPointFactsSchema, placeSchema, readMountPoint } from './mount-point.ts';
 import { readSbdDisk, sbdDiskFactsSchema } from '../fencing/sbd/disk.ts';
@@ -15,29 +16,27 @@ export const deviceQuestionSchema = z.object({
   mounts: z.array(placeSchema).readonly(),
   storage: mountedDiskSchema,
   walStorage: mountedDiskSchema,
-  /** `levelHeader`: the line by which the file `settings` shows that it is for `fencing.watchdog`. */
-  sbd: z.object({
-    watchdog: z.string(),
-    disks: z.array(z.string()).readonly(),
-    settings: z.string(),
-    levelHeader: z.string(),
-  }),
+  sbd: z.object({ watchdog: z.string(), disks: z.array(z.string()).readonly(), settings: z.string() }),
 });
 export type DeviceQuestion = z.infer<typeof deviceQuestionSchema>;
 
 export const deviceFactsSchema = z.object({
+  /** The region's mount points: mounted device, device in /etc/fstab, owner and mode. */
   folders: recordOf(mountPointFactsSchema).exactOptional(),
+  /** The states of `storage.device` and `postgres.wal.storage.device`; each undefined without its key. */
   storage: storageFactsSchema.optional(),
   walStorage: storageFactsSchema.optional(),
+  /** The devices of `fencing.sbd` or `fencing.watchdog`; undefined without these keys. */
   sbd: z.object({ hasWatchdog: z.boolean(), disks: recordOf(sbdDiskFactsSchema) }).exactOptional(),
+  /** What sbd's settings file is for. `level`: for `fencing.watchdog`. `disks`: it names shared disks. */
   sbdUse: z.enum(['disks', 'level']).optional(),
 });
 type DeviceFacts = z.infer<typeof deviceFactsSchema>;
 
-function readSbdUse({ settings, levelHeader }: DeviceQuestion['sbd']): DeviceFacts['sbdUse'] {
+function readSbdUse({ settings }: DeviceQuestion['sbd']): DeviceFacts['sbdUse'] {
   const lines = (readText(settings) ?? '').split('\n');
   if (lines.some((line) => /^SBD_DEVICE=.*\//.test(line))) return 'disks';
-  return lines.includes(levelHeader) ? 'level' : undefined;
+  return lines.includes(watchdogLevelHeader) ? 'level' : undefined;
 }
 
 export async function readDevices(exec: Exec, question: DeviceQuestion, user: string): Promise<DeviceFacts> {

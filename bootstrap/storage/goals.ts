@@ -2,7 +2,7 @@
 import { getOwn } from '../../lib/own-property.ts';
 import type { RegionContext } from '../context.ts';
 import { requireOnEachNode, listNodeNames, lackUnless, requireRepairs } from '../engine/requirements.ts';
-import type { HostFacts, MountPointFacts } from '../look/facts.ts';
+import type { HostFacts } from '../look/facts.ts';
 import type { Command, Goal } from '../engine/goal.ts';
 import type { LabelFacts } from './labels.ts';
 import { buildLabelCall, findLabelType } from './selinux.ts';
@@ -13,7 +13,7 @@ import { deriveNodeStorage, type NodeStorage } from './mounts.ts';
 import { buildGoalCall, parseCallAnswer } from '../../lib/host/node-calls/call.ts';
 import { serviceUser } from '../server/data-directory.ts';
 import { formatDiskCall } from './block-device.ts';
-import { mountCall, ownMountPointCall } from './mount-point.ts';
+import { mountCall, ownMountPointCall, type MountPointFacts } from './mount-point.ts';
 
 export function buildStorageMountedGoals(context: RegionContext): Goal[] {
   return buildDiskGoals(context, {

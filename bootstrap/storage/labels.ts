@@ -35,7 +35,9 @@ const labelSchema = z.object({ wanted: z.string(), is: z.string().exactOptional(
 export type LabelFacts = z.infer<typeof labelSchema>;
 
 export const labelFactsSchema = z.object({
+  /** SELinux types of PostgreSQL's directories; undefined if SELinux is not enforcing. */
   labels: recordOf(labelSchema).exactOptional(),
+  /** The SELinux type of the port of S3, if the policy forbids PostgreSQL to connect there. */
   deniedS3Port: z.string().exactOptional(),
 });
 type Labels = z.infer<typeof labelFactsSchema>;

@@ -38,21 +38,9 @@ export const adoptDeclaration = declareCommand({
   },
   run: async ({ file, plan, restart, release, json, verbose, accept, allowUndo }, { terminal }) => {
     const { bootstrapCommand } = await import('../../bootstrap/command.ts');
-    const { bootstrapRegion } = await import('../../bootstrap/run.ts');
     const { forecastChecks } = await import('../../verify/static/adoption-forecast.ts');
     const adoption = release ? 'release' : 'adopt';
-    const options = {
-      file,
-      plan,
-      restart,
-      json,
-      verbose,
-      accept,
-      allowUndo,
-      adoption,
-      check: false,
-      removeForeign: false,
-    } as const;
-    return bootstrapCommand(options, terminal(), (request) => bootstrapRegion({ ...request, forecastChecks }));
+    const options = { file, plan, restart, json, verbose, accept, allowUndo };
+    return bootstrapCommand({ ...options, adoption, forecastChecks }, terminal());
   },
 });

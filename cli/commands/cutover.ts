@@ -39,10 +39,7 @@ export const cutoverDeclaration = declareCommand({
   },
   run: async ({ abort, rehearse, ...options }, { terminal }) => {
     const { bootstrapCommand } = await import('../../bootstrap/command.ts');
-    const fixed = { check: false, restart: false, removeForeign: false, confirmation: { yes: options.yes } };
-    return bootstrapCommand(
-      { ...options, ...fixed, move: abort === true ? 'abort' : rehearse === true ? 'rehearse' : 'cutover' },
-      terminal(),
-    );
+    const move = abort === true ? 'abort' : rehearse === true ? 'rehearse' : 'cutover';
+    return bootstrapCommand({ ...options, move, confirmation: { yes: options.yes } }, terminal());
   },
 });

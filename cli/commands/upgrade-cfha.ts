@@ -32,25 +32,13 @@ export const upgradeCfhaDeclaration = declareCommand({
       const { bootstrapCommand } = await import('../../bootstrap/command.ts');
       const { bootstrapPair } = await import('../../sites/bootstrap/run.ts');
       const { upgradePair } = await import('../../sites/remote/upgrade/run.ts');
-      const options = { file, plan, json, verbose, accept, check: false, restart: false, removeForeign: false };
+      const options = { file, plan, json, verbose, accept };
       return bootstrapCommand(options, terminal(), (request) => bootstrapPair({ ...request, upgradePair }));
     },
   },
   run: async ({ file, plan, json, verbose, accept, allowUndo }, { terminal }) => {
     const { bootstrapCommand } = await import('../../bootstrap/command.ts');
     const { upgradeRegion: upgrade } = await import('../../update/cfha-upgrade/rolling.ts');
-    const options = {
-      file,
-      plan,
-      json,
-      verbose,
-      accept,
-      allowUndo,
-      upgrade,
-      check: false,
-      restart: false,
-      removeForeign: false,
-    };
-    return bootstrapCommand(options, terminal());
+    return bootstrapCommand({ file, plan, json, verbose, accept, allowUndo, upgrade }, terminal());
   },
 });

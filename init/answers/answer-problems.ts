@@ -2,7 +2,7 @@
 import { formatProblem, listSchemaProblems } from '../../lib/config-file/yaml-file.ts';
 import { findConsistencyProblems } from '../../region/file/consistency.ts';
 import { regionFileSchema } from '../../region/file/schema.ts';
-import { buildRegionFile, parseFenceAnswers, parsePairs, questions, type Answers } from './questions.ts';
+import { buildRegionFile, parseFenceAnswers, parsePairs, exampleAnswers, type Answers } from './questions.ts';
 import { addChoices, choices, usualChoices, usesS3, type Choices } from './choices.ts';
 import { findFenceAnswerProblems } from './fencing.ts';
 import { listFenceDevices } from '../../region/inventory/fence-devices.ts';
@@ -38,8 +38,6 @@ function findInvalidAnswers(file: unknown): readonly string[] {
   return listSchemaProblems(read, file).map(formatProblem);
 }
 
-const examples = Object.fromEntries(Object.entries(questions).map(([name, { example }]) => [name, example])) as Answers;
-
 const s3Options = ['endpoint', 'region', 'access_key', 'ca', 'uri_style'];
 
 /** An unknown option is not printed, because it may be the secret. */
@@ -56,13 +54,13 @@ export function findChoiceProblems(name: keyof Choices, answer: string): readonl
   if (answer === '') return ['this question needs an answer'];
   const chosen = { ...usualChoices, backups: 's3://example', s3: choices.s3.example, [name]: answer };
   const typing = name === 's3' ? findS3Problems(chosen) : [];
-  return typing.length > 0 ? typing : findInvalidAnswers(addChoices(buildRegionFile(examples), chosen));
+  return typing.length > 0 ? typing : findInvalidAnswers(addChoices(buildRegionFile(exampleAnswers), chosen));
 }
 
 /** `earlier`: the answers so far, of which those about the fence agent decide what the machines mean. */
 export function findAnswerProblems(name: keyof Answers, answer: string, earlier: Partial<Answers>): readonly string[] {
   if (answer === '') return ['this question needs an answer'];
-  const answers = { ...examples, [name]: answer };
+  const answers = { ...exampleAnswers, [name]: answer };
   const fencing = parseFenceAnswers({ ...answers, ...earlier });
   return [
     ...findTypingProblems(answers),

@@ -80,7 +80,8 @@ function contradicts(one: Connection, other: Connection, answers: FenceAnswers):
 
 function findAddressProblems(answers: FenceAnswers, connections: readonly Connection[]): readonly string[] {
   const { agent } = answers;
-  const [shape, address] = [findShape(answers), findAddress(answers)];
+  const shape = findShape(answers);
+  const address = findAddress(answers);
   if (shape === 'board')
     return address === undefined || connections.some(({ ip }) => ip === address)
       ? []

@@ -1,6 +1,6 @@
 // Asks the questions of `cfha init` that no flag has answered.
 import { findAnswerProblems, findChoiceProblems } from './answer-problems.ts';
-import { choices, usualChoices, usesS3, type Choices } from './choices.ts';
+import { choices, usualChoices, usesS3, type Choices, type Choice } from './choices.ts';
 import { isAsked, needsQuorumDevice, questions, wordQuestion, type Answers, type Question } from './questions.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 
@@ -49,8 +49,10 @@ export async function readChoices(
 ): Promise<Choices> {
   const chosen = { ...usualChoices };
   for (const name of Object.keys(choices) as (keyof Choices)[]) {
-    const isOpen = canAsk(terminal) && isDue(name, chosen, answers) && (asksAll || usualChoices[name] === '');
-    const answer = given[name] ?? (isOpen ? await askChoice(name, terminal) : undefined);
+    const isOpen = isDue(name, chosen, answers) && (asksAll || usualChoices[name] === '');
+    const answer =
+      given[name] ??
+      (isOpen ? await askChoice(choices[name], (one) => findChoiceProblems(name, one), terminal) : undefined);
     if (answer !== undefined) chosen[name] = answer.trim();
   }
   return chosen;
@@ -61,9 +63,14 @@ function isDue(name: keyof Choices, chosen: Choices, answers: Answers): boolean 
   return name !== 'quorum' || needsQuorumDevice(answers);
 }
 
-function askChoice(name: keyof Choices, terminal: InitTerminal): Promise<string | undefined> {
-  terminal.err(`\n${choices[name].explains}\n`);
-  return askQuestion({ ...choices[name], findProblems: (answer) => findChoiceProblems(name, answer) }, terminal);
+export async function askChoice(
+  choice: Choice,
+  findProblems: CheckedQuestion['findProblems'],
+  terminal: InitTerminal,
+): Promise<string | undefined> {
+  if (!canAsk(terminal)) return undefined;
+  terminal.err(`\n${choice.explains}\n`);
+  return askQuestion({ ...choice, findProblems }, terminal);
 }
 
 type CheckedQuestion = Question & { readonly findProblems: (answer: string) => readonly string[] };
@@ -74,7 +81,7 @@ const maxAttempts = 3;
  * Asks up to `maxAttempts` times until the answer is valid, so that a typing error does not discard the other answers.
  * Returns the last answer; undefined without a terminal, and at the end of the input.
  */
-export async function askQuestion(
+async function askQuestion(
   question: CheckedQuestion,
   terminal: InitTerminal,
   attempt = 1,

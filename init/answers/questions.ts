@@ -116,3 +116,8 @@ export function buildRegionFile(answers: Answers) {
     },
   };
 }
+
+/** The example of each question. Together they make a valid region file. */
+export const exampleAnswers = Object.fromEntries(
+  Object.entries(questions).map(([name, { example }]) => [name, example]),
+) as Answers;

@@ -2,8 +2,7 @@
 import { resolve } from 'node:path';
 import { formatUrlHost } from '../../lib/host/network/address.ts';
 import { readSecretFile } from '../../region/file/passwords.ts';
-import { askQuestion, canAsk, type InitTerminal } from '../answers/interview.ts';
-import type { Choice } from '../answers/choices.ts';
+import { canAsk, askChoice, type InitTerminal } from '../answers/interview.ts';
 import { isTaken } from '../secret-files.ts';
 import {
   findServerProblems,
@@ -37,19 +36,13 @@ export function findSourceFlagProblems({
   return problems.length === 0 && isAlone ? ['--source-password-file needs --source'] : problems;
 }
 
-async function ask(choice: Choice, findProblems: (answer: string) => readonly string[], terminal: InitTerminal) {
-  if (!canAsk(terminal)) return undefined;
-  terminal.err(`\n${choice.explains}\n`);
-  return askQuestion({ ...choice, findProblems }, terminal);
-}
-
 /** `folder`: that of the region file. */
 export async function readSourceAnswers(
   flags: SourceFlags,
   folder: string,
   terminal: InitTerminal,
 ): Promise<SourceAnswers | { problems: readonly string[] }> {
-  const answer = flags.server ?? (await ask(sourceQuestions.server, findServerProblems, terminal)) ?? 'none';
+  const answer = flags.server ?? (await askChoice(sourceQuestions.server, findServerProblems, terminal)) ?? 'none';
   const server = parseServer(answer);
   const problems = findServerProblems(answer);
   if (problems.length > 0) return { problems };
@@ -117,7 +110,8 @@ async function askVersion(survey: SourceSurvey | undefined, terminal: InitTermin
   const usual = String(survey?.major);
   if (findVersionProblems(usual).length > 0) return undefined;
   return (
-    (await ask({ ...sourceQuestions.version, usual }, (one) => findVersionConflicts(one, survey), terminal)) ?? usual
+    (await askChoice({ ...sourceQuestions.version, usual }, (one) => findVersionConflicts(one, survey), terminal)) ??
+    usual
   );
 }
 

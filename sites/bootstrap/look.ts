@@ -2,11 +2,10 @@
 import * as z from 'zod';
 import type { SideEffects } from '../../bootstrap/engine/goal-loop.ts';
 import { serviceUser } from '../../bootstrap/server/data-directory.ts';
-import { toHostFacts } from '../../bootstrap/look/facts-reader.ts';
-import type { HostFacts } from '../../bootstrap/look/facts.ts';
+import { toHostFacts, type HostFacts } from '../../bootstrap/look/facts.ts';
 import type { LookRequest } from '../../bootstrap/look/call.ts';
 import type { KnownHash } from '../../bootstrap/look/files.ts';
-import { buildLookRequest } from '../../bootstrap/look/look-request.ts';
+import { buildLookRequest, takeLook } from '../../bootstrap/look/look-request.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
 import { buildCallCommand } from '../../lib/host/node-calls/call.ts';
 import { parseJson } from '../../lib/json.ts';
@@ -21,7 +20,6 @@ import type { PairContext } from './context.ts';
 import type { MemberFacts, PairFacts } from './facts.ts';
 import { memberLookCall, type MemberAnswer } from './member-call.ts';
 import { installationRecordPath, serviceUnit } from './paths.ts';
-import { takeLook } from '../../bootstrap/look/take-look.ts';
 
 const isSite = ({ spec }: PairContext, name: string): boolean => spec.nodes.some((node) => node.name === name);
 

@@ -165,7 +165,7 @@ export function buildPairHealthyGoal(context: PairContext): Goal<PairFacts> {
     id: 'pair/healthy',
     title: 'the pair is healthy: only the primary accepts clients, the standby streams, every witness answers',
     withinSeconds: roleWaitSeconds,
-    lacks: (facts) => listProblemsOnNodes(listNodeNames(context), facts, (_, name) => listHealthProblems(facts, name)),
+    lacks: (facts) => listProblemsOnNodes(context, facts, (_, name) => listHealthProblems(facts, name)),
     commands: () => [],
   };
 }
@@ -182,7 +182,7 @@ export function buildSettingsInForceGoal(context: PairContext): Goal<PairFacts> 
     id: settingsInForceGoalId,
     title: 'no setting waits for a restart',
     lacks: (facts) =>
-      listProblemsOnNodes(listNodeNames(context), facts, ({ pendingRestart }) =>
+      listProblemsOnNodes(context, facts, ({ pendingRestart }) =>
         pendingRestart.length === 0 ? [] : [describePendingSettings(pendingRestart)],
       ),
     commands: () => [],

@@ -1,13 +1,13 @@
 // cfha sites bootstrap: reads the sites file, inspects the hosts, and checks the preconditions (the preflight). Then
 // the command prints its plan, or changes the hosts until every goal (desired state) is reached.
+import { listSecrets } from '../../bootstrap/context.ts';
 import type { GoalLoopOutcome, SideEffects } from '../../bootstrap/engine/goal-loop.ts';
+import { findUnreachedGoals } from '../../bootstrap/engine/goal.ts';
 import { surveyAndInstall } from '../../bootstrap/hosts/packages/installation.ts';
 import { openRunLog } from '../../bootstrap/engine/run-log.ts';
-import { findUnreachedGoals, reportUnfinished } from '../../bootstrap/engine/output/run-result.ts';
-import type { ExitCode } from '../../bootstrap/exit-code.ts';
+import { reportUnfinished } from '../../bootstrap/engine/output/run-result.ts';
 import { createCommandSideEffects } from '../../bootstrap/engine/side-effects.ts';
 import { runPreflightAndGoals, type RunSteps } from '../../bootstrap/engine/goal-run.ts';
-import { listSecrets } from '../../bootstrap/engine/secrets.ts';
 import { checkInstalledExecutables } from '../../bootstrap/hosts/executable/installed-executable.ts';
 import { probeNodes, surveyNodes } from '../../bootstrap/preflight/measure/preflight-scripts.ts';
 import type { Message } from '../../region/messages.ts';
@@ -15,7 +15,7 @@ import { classifyFindings, reportFailedPreflight } from '../../bootstrap/preflig
 import { listHostFindings } from '../../bootstrap/preflight/findings/hosts.ts';
 import { buildContextFromSurveys, selectUsableHosts } from '../../bootstrap/preflight/usable-hosts.ts';
 import { describeRegion, type RegionSpec } from '../../region/file/schema.ts';
-import type { BootstrapRequest, BootstrapRunContext } from '../../bootstrap/request.ts';
+import type { BootstrapRequest, BootstrapRunContext, ExitCode } from '../../bootstrap/request.ts';
 import { collectFindings, findOptionProblems, listSurveyFindings } from '../../bootstrap/run.ts';
 import type { Problem } from '../../lib/config-file/yaml-file.ts';
 import { connectHosts, selectConnectionMode, type Connections } from '../../lib/host/connections.ts';

@@ -2,7 +2,6 @@
 import { reviewFile } from '../../bootstrap/engine/applied/review.ts';
 import type { SideEffects } from '../../bootstrap/engine/goal-loop.ts';
 import { listNodeNames } from '../../bootstrap/engine/requirements.ts';
-import type { ExitCode } from '../../bootstrap/exit-code.ts';
 import type { RegionContext } from '../../bootstrap/context.ts';
 import type { Facts } from '../../bootstrap/look/facts.ts';
 import { checkInstalledExecutables, tryNewExecutable } from '../../bootstrap/hosts/executable/installed-executable.ts';
@@ -10,7 +9,7 @@ import { isServiceKey } from '../../region/file/key-list.ts';
 import type { Message } from '../../region/messages.ts';
 import { listGoals } from '../../bootstrap/plan.ts';
 import { listHandBuiltClusterFindings, listWrongAgentFindings } from '../../bootstrap/preflight/findings/cluster.ts';
-import type { BootstrapRunContext } from '../../bootstrap/request.ts';
+import type { BootstrapRunContext, ExitCode } from '../../bootstrap/request.ts';
 import { listNodesWithPrimaryLast, listUpgradeGoals, listUpgradeObstacles } from './goals.ts';
 import { performUpgrade, type Rollout } from './rollout.ts';
 

@@ -1,17 +1,16 @@
 // cfha upgrade-cfha: installs this cfha executable on one node after the other. After each node, the command checks for
 // some seconds that the region or the pair stays healthy.
-import type { Goal } from '../../bootstrap/engine/goal.ts';
+import { findUnreachedGoals, type Goal } from '../../bootstrap/engine/goal.ts';
 import { describeRegion } from '../../region/file/schema.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { reachGoals, type GoalLoopOutcome, type SideEffects } from '../../bootstrap/engine/goal-loop.ts';
-import { findUnreachedGoals, printPlan, reportUnfinished } from '../../bootstrap/engine/output/run-result.ts';
-import type { ExitCode } from '../../bootstrap/exit-code.ts';
+import { printPlan, reportUnfinished } from '../../bootstrap/engine/output/run-result.ts';
 import { recordComparisons } from '../../bootstrap/fencing/comparison.ts';
 import type { Facts } from '../../bootstrap/look/facts.ts';
 import { isNote, isPreflightWarningCode, type Message } from '../../region/messages.ts';
 import { classifyFindings, reportFailedPreflight } from '../../bootstrap/preflight/classified-findings.ts';
 import { lockIdleNodes } from '../../bootstrap/engine/procedure-guard.ts';
-import type { BootstrapRunContext } from '../../bootstrap/request.ts';
+import type { BootstrapRunContext, ExitCode } from '../../bootstrap/request.ts';
 
 /** What differs between a region and a pair. `first`: the facts before the upgrade. */
 export type Rollout<F> = Readonly<{

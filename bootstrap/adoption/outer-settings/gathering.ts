@@ -114,7 +114,8 @@ async function proveSameRules(
   if (readLines(present).join('\n') === readLines(draft).join('\n')) return;
   if (setting === 'ident_file' && version < firstVersionWithMappingsView)
     throw new OperationalError(`${present} names other files with @, and PostgreSQL ${version} cannot test a copy`);
-  const [instance, rows] = [`${work}/${setting}`, `${work}/rows`];
+  const instance = `${work}/${setting}`;
+  const rows = `${work}/rows`;
   await runChecked(exec, [`${bindir}/initdb`, '-N', '--no-locale', '--auth=reject', '-D', instance]);
   const view = setting === 'hba_file' ? 'pg_hba_file_rules' : 'pg_ident_file_mappings';
   const input = `COPY (SELECT to_jsonb(one) - 'file_name' - 'line_number' FROM ${view} one) TO '${rows}'\n`;

@@ -32,7 +32,8 @@ function isForwarding(config: string, data: string): boolean {
 /** Returns those of a server's paths that do not lead to the region's file in `data`. */
 export function selectOuterPaths(paths: ServerPaths, data: string): ServerPaths {
   const outer = serverFiles.filter(({ setting, name }) => {
-    const [path, wanted] = [paths[setting], `${resolvePath(data)}/${name}`];
+    const path = paths[setting];
+    const wanted = `${resolvePath(data)}/${name}`;
     if (path === undefined || `${resolvePath(dirname(path))}/${basename(path)}` === wanted) return false;
     return setting === 'config_file' ? !isForwarding(path, data) : resolvePath(path) !== wanted;
   });

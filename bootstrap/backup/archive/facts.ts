@@ -40,3 +40,11 @@ export async function askRepository(exec: Exec, argv: Argv): Promise<string> {
   const { stdout, stderr, failure } = await exec({ argv, timeoutMs, maxOutputChars: 4_194_304 });
   return failure === undefined || failure === 'timed out' ? stderr + stdout : `${argv[0]}: ${failure}`;
 }
+
+/** The content of cfha-archive.json, which identifies a WAL archive. */
+export type ArchiveIdentity = { readonly systemId: string; readonly id: string };
+
+export function parseArchiveIdentity(json: string | undefined): ArchiveIdentity | undefined {
+  const [, systemId, id] = /^\{"systemId":"(\d+)","id":"(\w+)"\}\n$/.exec(json ?? '') ?? [];
+  return systemId === undefined || id === undefined ? undefined : { systemId, id };
+}

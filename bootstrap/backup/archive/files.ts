@@ -9,6 +9,7 @@ import type { NodeLayout } from '../../../region/inventory/node-layout.ts';
 import { executablePath } from '../../../region/inventory/paths.ts';
 import type { RegionSpec } from '../../../region/file/schema.ts';
 import { findRepository, listRepositoryCommands, type Repository } from '../../../region/repository/repository.ts';
+import { buildWantedFile, writtenByBootstrap, type WantedFile } from '../../engine/wanted-file.ts';
 
 /**
  * How a region archives its WAL. `cfha`: `cfha wal` copies the WAL into a directory. `own`: the administrator's
@@ -96,22 +97,14 @@ export const pruneServiceFile = '/etc/systemd/system/cfha-wal-prune.service';
 export const pruneTimerFile = `/etc/systemd/system/${pruneTimerUnit}`;
 export const archiveFilePaths = [walConfFile, pruneServiceFile, pruneTimerFile];
 
-type ArchiveConfigFile = { path: string; mode: string; owner: string; content: string; description: string };
-
-const file = (path: string, content: string, description: string): ArchiveConfigFile => ({
-  path,
-  mode: '0644',
-  owner: 'root',
-  description,
-  content: `# Written by cfha bootstrap: change the region file, not this one.\n${content}`,
-});
-
 /**
  * Returns the settings of `cfha wal`, and the service and timer that prune the archive. Every node gets these files.
  */
-export function listArchiveConfigFiles(spec: RegionSpec, layout: NodeLayout): readonly ArchiveConfigFile[] {
+export function listArchiveConfigFiles(spec: RegionSpec, layout: NodeLayout): readonly WantedFile[] {
   const archive = findWalArchive(spec);
   if (archive?.by !== 'cfha') return [];
+  const file = (path: string, text: string, description: string): WantedFile =>
+    buildWantedFile({ path, content: writtenByBootstrap + text, description });
   return [
     file(walConfFile, formatWalConf(archive, layout), 'the settings of the WAL archive'),
     file(pruneServiceFile, formatPruneService(archive.directory), 'the service that prunes the WAL archive'),

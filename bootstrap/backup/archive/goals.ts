@@ -6,10 +6,16 @@ import {
   reloadSystemdCommand,
   requireFiles,
   listProblemsOnNodes,
-  listNodeNames,
+  firstNodeCommand,
 } from '../../engine/requirements.ts';
 import { asServiceUserArgv } from '../../server/commands.ts';
-import { findWalArchive, listArchivePrograms, pruneTimerUnit, type CfhaArchive } from './files.ts';
+import {
+  findWalArchive,
+  listArchivePrograms,
+  pruneTimerUnit,
+  listArchiveConfigFiles,
+  type CfhaArchive,
+} from './files.ts';
 import type { RegionContext } from '../../context.ts';
 import { getHostFacts, type Facts } from '../../look/facts.ts';
 import type { Goal } from '../../engine/goal.ts';
@@ -40,7 +46,7 @@ function buildArchiveProgramsRunnableGoal(context: RegionContext): Goal {
     id: 'archive/programs',
     title: `the user postgres can run ${wanted.join(' and ')} on all nodes`,
     lacks: (facts) =>
-      listProblemsOnNodes(listNodeNames(context), facts, ({ runnablePrograms: runs = [] }) =>
+      listProblemsOnNodes(context, facts, ({ runnablePrograms: runs = [] }) =>
         wanted.filter((one) => !runs.includes(one)).map((one) => `${one} does not exist, or postgres cannot run it`),
       ),
     commands: () => [],
@@ -66,7 +72,8 @@ function listUsedArchiveProblems(
 }
 
 function buildArchiveConfiguredGoal(context: RegionContext, { directory }: CfhaArchive): Goal {
-  const { lacks, commands } = requireFiles(context, context.archiveFiles, reloadSystemdCommand);
+  const files = listArchiveConfigFiles(context.spec, context.layout);
+  const { lacks, commands } = requireFiles(context, files, reloadSystemdCommand);
   return {
     id: 'archive/files',
     title: 'the settings of the WAL archive and its timer are installed on all nodes',
@@ -106,11 +113,11 @@ function buildArchiveReadyGoal(context: RegionContext, { directory }: CfhaArchiv
     commands: (facts) =>
       marked(facts) === undefined
         ? [
-            {
-              on: first.name,
-              summary: 'mark the directory as the WAL archive of the region',
-              run: asServiceUserArgv(executablePath, 'wal', 'init'),
-            },
+            firstNodeCommand(
+              context,
+              'mark the directory as the WAL archive of the region',
+              asServiceUserArgv(executablePath, 'wal', 'init'),
+            ),
           ]
         : [],
   };

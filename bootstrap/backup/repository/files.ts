@@ -1,6 +1,6 @@
 // The files that connect a node to a repository. Options: https://pgbackrest.org/configuration.html
 import { formatCommandLine, quoted } from '../../../lib/host/processes/shell.ts';
-import { buildWantedFile, type WantedFile } from '../../engine/wanted-file.ts';
+import { buildWantedFile, writtenByBootstrap, type WantedFile } from '../../engine/wanted-file.ts';
 import { serviceUser } from '../../server/data-directory.ts';
 import type { NodeLayout } from '../../../region/inventory/node-layout.ts';
 import type { Passwords } from '../../../region/file/passwords.ts';
@@ -10,8 +10,6 @@ import { pgbackrestArgv, repositoryFiles, type Repository } from '../../../regio
 
 type Region = { readonly spec: RegionSpec; readonly layout: NodeLayout; readonly passwords: Passwords };
 type Options = Readonly<Record<string, string | number | undefined>>;
-
-const header = '# Written by cfha bootstrap: change the region file, not this one.\n';
 
 const formatOptions = (options: Options): string =>
   Object.entries(options)
@@ -66,7 +64,7 @@ export function formatConfiguration({ spec, layout, passwords }: Region, reposit
     'pg1-port': spec.postgres.port,
     'pg1-socket-path': listAgentParameters(spec)['socketdir'],
   };
-  return header + formatAccess(repository, getCredentials(passwords, repository)) + formatOptions(options);
+  return writtenByBootstrap + formatAccess(repository, getCredentials(passwords, repository)) + formatOptions(options);
 }
 
 // PostgreSQL asks for several files before it streams or ends a promotion, and pgBackRest would retry each for a
@@ -75,7 +73,7 @@ export function formatConfiguration({ spec, layout, passwords }: Region, reposit
 const formatFetcher = (
   layout: NodeLayout,
   repository: Repository,
-): string => `${header}failure=${quoted(`${locateLocks(layout)}-failed`)}
+): string => `${writtenByBootstrap}failure=${quoted(`${locateLocks(layout)}-failed`)}
 started=$(date +%s)
 if [ -e "$failure" ]; then
   age=$((started - $(stat -c %Y -- "$failure")))

@@ -124,7 +124,7 @@ export function buildStanzaCreatedGoal(context: RegionContext, repository: Repos
     title: `${describeRepository(repository)} is the region’s repository, the same one on all nodes`,
     withinSeconds: 10,
     lacks: (facts) =>
-      listProblemsOnNodes(listNodeNames(context), facts, (host) =>
+      listProblemsOnNodes(context, facts, (host) =>
         see(host)?.state === 'unreadable' && wasProved(context, repository, facts)
           ? []
           : describeObstacle(see(host), facts),
@@ -159,7 +159,7 @@ export function buildArchivingProvedGoal(context: RegionContext, repository: Rep
     title: 'WAL has reached the repository, and all nodes can read it',
     withinSeconds: 10,
     lacks: (facts) =>
-      listProblemsOnNodes(listNodeNames(context), facts, (host) =>
+      listProblemsOnNodes(context, facts, (host) =>
         isFileUpToDate(proof, host)
           ? describeObstacle(findSeenState(context, repository, host), facts)
           : ['archiving is not tested with these settings'],

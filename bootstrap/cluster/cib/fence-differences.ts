@@ -67,7 +67,8 @@ export function listFenceOptionsToRemove(wanted: Values, found: Values): Values 
  */
 function listOverridingOptions({ pcmk_host_map: map = '' }: Values, found: Values): Values {
   const device = { attributes: found };
-  const [argument, fixed] = [findHostArgument(device), findFixedMachine(device)];
+  const argument = findHostArgument(device);
+  const fixed = findFixedMachine(device);
   if (argument === undefined || fixed === undefined) return {};
   const agrees = [...parseHostMap(map).values()].every((machine) => machine === fixed);
   return agrees ? {} : { [argument]: '', pcmk_host_argument: '' };

@@ -22,7 +22,8 @@ export function findNodeRoleDifferences(spec: RegionSpec, found: Configuration):
     (found.fenceSetup?.nodes ?? []).some((node) => isSameNode(node, name));
   const wanted: Readers = new Map([...present].filter(([name]) => isLeaving(name)).concat(listReaders(spec)));
   const descriptions = [...new Set([...present.keys(), ...wanted.keys()])].flatMap((name) => {
-    const [is, must] = [describeRole(present.get(name)), describeRole(wanted.get(name))];
+    const is = describeRole(present.get(name));
+    const must = describeRole(wanted.get(name));
     return is === must ? [] : [`${name} is ${is}, not ${must}`];
   });
   const list: CibDifference = {

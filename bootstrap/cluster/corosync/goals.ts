@@ -17,10 +17,10 @@ import type { RegionContext } from '../../context.ts';
 import type { Goal } from '../../engine/goal.ts';
 import {
   listProblemsOnNodes,
-  listNodeNames,
   firstNodeCommand,
   lackUnless,
   requireOnEachNode,
+  collectFromNodes,
 } from '../../engine/requirements.ts';
 import { getHostFacts, type HostFacts, type Facts } from '../../look/facts.ts';
 import { linkOptionsCall } from './link-options.ts';
@@ -32,11 +32,11 @@ export function buildCorosyncTimeoutsGoal(context: RegionContext): Goal {
     id: 'cluster/timeouts',
     title: `Corosync has the timeouts of the region file: token ${String(token)} ms, consensus ${consensus === undefined ? 'at its default' : `${String(consensus)} ms`}`,
     lacks: (facts) =>
-      listProblemsOnNodes(listNodeNames(context), facts, (host) =>
+      listProblemsOnNodes(context, facts, (host) =>
         Object.entries(changes(host)).map(([name, value]) => `${name} is not ${value || 'the default'}`),
       ),
     commands: (facts) => {
-      const all = listNodeNames(context).flatMap((name) => Object.entries(changes(getHostFacts(facts, name))));
+      const all = collectFromNodes(context, facts, (host) => Object.entries(changes(host)));
       const totem = Object.fromEntries(all);
       return [
         firstNodeCommand(context, 'change Corosync’s timeouts', pcs.totemUpdateArgv(totem)),
@@ -59,9 +59,7 @@ export function buildSecondRingPresentGoals(context: RegionContext): Goal[] {
       id: 'cluster/second-ring',
       title: `Corosync has a second ring (${ring.map(({ address }) => address).join(', ')})`,
       lacks: (facts) =>
-        listProblemsOnNodes(listNodeNames(context), facts, (host) =>
-          lackUnless(hasRing(host), 'corosync.conf has no second ring'),
-        ),
+        listProblemsOnNodes(context, facts, (host) => lackUnless(hasRing(host), 'corosync.conf has no second ring')),
       commands: () => [firstNodeCommand(context, 'add the second ring', pcs.linkAddArgv(ring))],
       withinSeconds: 30,
     },

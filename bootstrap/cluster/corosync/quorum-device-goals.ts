@@ -68,7 +68,7 @@ function listLacks(context: DeviceContext, facts: Facts): string[] {
   const lacks =
     difference === undefined
       ? [
-          ...listProblemsOnNodes(listNodeNames(context), facts, (host) => listVoteProblems(context, host)),
+          ...listProblemsOnNodes(context, facts, (host) => listVoteProblems(context, host)),
           ...listNodesToEnable(context, facts).map((name) => `${name}: ${quorumDeviceUnit} is not enabled`),
         ]
       : [difference];

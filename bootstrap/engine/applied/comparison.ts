@@ -11,12 +11,11 @@ import type { Hosts } from '../../../lib/host/hosts.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { getErrorCode } from '../../../lib/host/system-error.ts';
 import { getOwn } from '../../../lib/own-property.ts';
-import type { RegionContext } from '../../context.ts';
+import { listSecrets, type RegionContext } from '../../context.ts';
 import { settingsFilePath, authorityFilePath, certificateFilePath } from '../../../region/inventory/paths.ts';
 import type { Facts } from '../../look/facts.ts';
 import { toMapping } from '../../../region/file/consistency/untyped-values.ts';
 import type { BootstrapRequest, BootstrapRunContext } from '../../request.ts';
-import { listSecrets } from '../secrets.ts';
 import type { Difference } from '../../../lib/changes/difference.ts';
 import { compareFiles, nameKey, parseContent } from './file-differences.ts';
 import { readPresentFiles, type PresentFile } from './present-files.ts';
@@ -58,10 +57,8 @@ async function readApplications({ hosts }: ReviewedRun, facts: Facts): Promise<r
 
 /** `facts`: those of the nodes that have the region's data. */
 export async function compareWithRegion(run: ReviewedRun, facts: Facts): Promise<Comparison> {
-  const {
-    context,
-    request: { file },
-  } = run;
+  const { context } = run;
+  const { file } = run.request;
   const entries = await readApplications(run, facts);
   const files = await readPresentFiles(context, run.hosts, facts);
   const settingsFile = files.find(

@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { findValueAt, parseYaml } from '../../../lib/config-file/yaml-file.ts';
 import { addApplicationKeys } from '../../../region/file/application-keys.ts';
-import { omitTurnedOff } from '../../../region/file/consistency/untyped-values.ts';
+import { omitTurnedOff, isMapping } from '../../../region/file/consistency/untyped-values.ts';
 import { regionFileSchema } from '../../../region/file/schema.ts';
 import type { KeyPath } from '../../../region/file/secret-paths.ts';
 import { isListKey, type Difference } from '../../../lib/changes/difference.ts';
@@ -14,9 +14,6 @@ import { isListKey, type Difference } from '../../../lib/changes/difference.ts';
  */
 const localKeys =
   /^(ssh|accept|packages|verify|postgres\.source|feed\.file|nodes\[.*\]\.tls\.\w+|backup\.repository\.(key|s3\.(secret_key|ca)))$/;
-
-const isMapping = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 const joinKeys = (parent: string, name: string): string => (parent === '' ? name : `${parent}.${name}`);
 
@@ -66,9 +63,11 @@ const selectBelow = (leaves: readonly Leaf[], key: string): readonly Leaf[] =>
   leaves.filter(([other]) => other === key || other.startsWith(`${key}.`));
 
 function compareKey(key: string, former: readonly Leaf[], next: readonly Leaf[]): readonly Difference[] {
-  const [old, wanted] = [selectValues(former, key), selectValues(next, key)];
+  const old = selectValues(former, key);
+  const wanted = selectValues(next, key);
   if (isListKey(key)) return compareList(key, old, wanted);
-  const [[before], [after]] = [old, wanted];
+  const [before] = old;
+  const [after] = wanted;
   const isOnBothSides = [former, next].every((leaves) => selectBelow(leaves, key).length > 0);
   // A mapping that gets its first key, or loses its last one, stays.
   const staysMapping = isOnBothSides && old.concat(wanted).join() === emptyMapping;
@@ -80,7 +79,8 @@ function compareList(key: string, former: readonly string[], next: readonly stri
     ...former.filter((one) => !next.includes(one)).map((before) => ({ key, before })),
     ...next.filter((one) => !former.includes(one)).map((after) => ({ key, after })),
   ];
-  const [old, wanted] = [former.filter((one) => next.includes(one)), next.filter((one) => former.includes(one))];
+  const old = former.filter((one) => next.includes(one));
+  const wanted = next.filter((one) => former.includes(one));
   const moved = old.findIndex((one, index) => one !== wanted[index]);
   // The first matching rule decides.
   if (key !== 'postgres.access[]' || moved < 0) return entries;
@@ -93,7 +93,8 @@ const listMeanings = (file: unknown): readonly Leaf[] =>
 
 /** Returns the values as the files spell them. A default that is written out, or another unit, is no difference. */
 export function compareFiles(applied: unknown, wanted: unknown): readonly Difference[] {
-  const [former, next] = [listLeaves(omitTurnedOff(applied)), listLeaves(omitTurnedOff(wanted))];
+  const former = listLeaves(omitTurnedOff(applied));
+  const next = listLeaves(omitTurnedOff(wanted));
   const meanings = [applied, wanted].map(listMeanings);
   const meansSame = ({ key }: Difference): boolean => {
     const [old = [], now] = meanings.map((leaves) => selectBelow(leaves, key));

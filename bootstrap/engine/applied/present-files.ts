@@ -17,7 +17,7 @@ const maxBytes = 1024 * 1024;
 function listWantedFiles(context: RegionContext, node: string): readonly WantedFile[] {
   const repository = findRepository(context.spec);
   return [
-    ...context.serverFiles,
+    context.settingsFile,
     ...context.secretFiles,
     ...context.monitoringFiles,
     ...context.jobFiles.filter(({ mode }) => mode !== '0644'),

@@ -1,16 +1,16 @@
 // Refuses a copy of the folder that would undo a change which it has missed.
 import { statSync } from 'node:fs';
+import { basename } from 'node:path';
 import { formatWorkTime } from '../../../lib/changes/work.ts';
+import { localExec } from '../../../lib/host/processes/spawn.ts';
 import type { Message } from '../../../region/messages.ts';
+import { listSecrets } from '../../context.ts';
 import { listRemovedNames } from '../../nodes/change.ts';
-import { listSecrets } from '../secrets.ts';
 import type { Comparison, ReviewedRun } from './comparison.ts';
 import { formatDifference, isListKey, type Difference } from '../../../lib/changes/difference.ts';
 import { compareFiles, parseContent } from './file-differences.ts';
-import { readGitVersions } from './git-versions.ts';
-import { formatOriginLine } from './printed-file.ts';
 import { hideSecretValues } from '../../../region/file/public-file.ts';
-import { findUndoneSecret, findUndoneStart, findUndoneValue, type Undone } from './undone.ts';
+import { findUndoneSecret, findUndoneStart, findUndoneValue, formatOriginLine, type Undone } from './undone.ts';
 
 /** `isWritten` selects the keys that the command writes. */
 export async function listRefusals(
@@ -70,4 +70,37 @@ async function dropKnownFromGit(
 
 function isAboutSame(one: Difference, other: Difference): boolean {
   return one.key === other.key && (!isListKey(one.key) || (one.before === other.before && one.after === other.after));
+}
+
+/** `untilMs`: when the next version was written. */
+export type GitVersion = Readonly<{ text: string; untilMs: number }>;
+
+const mostVersions = 30;
+
+/**
+ * Reads the last versions of a region file; none without git, and outside a checkout. They show that a checkout had a
+ * change before it took the change back.
+ */
+async function readGitVersions({
+  name,
+  folder,
+}: Readonly<Record<'name' | 'folder', string>>): Promise<readonly GitVersion[]> {
+  const path = `./${basename(name)}`;
+  const git = (...args: readonly string[]) => localExec({ argv: ['git', '-C', folder, ...args], timeoutMs: 30_000 });
+  const { stdout } = await git(
+    'log',
+    `--max-count=${mostVersions}`,
+    '--no-show-signature',
+    '--format=%H %at',
+    '--',
+    path,
+  );
+  const versions: GitVersion[] = [];
+  let untilMs = Infinity;
+  for (const [, commit = '', seconds] of stdout.matchAll(/^([\da-f]+) (\d+)$/gm)) {
+    const shown = await git('cat-file', 'blob', `${commit}:${path}`);
+    if (shown.code === 0) versions.push({ text: shown.stdout, untilMs });
+    untilMs = (Number(seconds) + 1) * 1000;
+  }
+  return versions;
 }

@@ -1,11 +1,10 @@
 // Compares the present cfha.conf with the next one, and asks a running server which of the changes need a restart.
 import type { Hosts } from '../../../lib/host/hosts.ts';
 import { spellSetting } from '../../../lib/postgres/settings/values.ts';
-import type { RegionContext } from '../../context.ts';
+import { listSecrets, type RegionContext } from '../../context.ts';
 import { chosenSettingsHeading, parseValues } from '../../server/server-settings.ts';
 import { getHostFacts, type Facts, type HostFacts } from '../../look/facts.ts';
 import { readOwnServer } from '../../server/setting-changes/preflight.ts';
-import { listSecrets } from '../secrets.ts';
 import type { FormerServer } from '../../server/setting-changes/former-server.ts';
 import { predictNodeSettings } from '../../server/setting-changes/prediction.ts';
 import type { Difference, ShownDifference } from '../../../lib/changes/difference.ts';
@@ -33,7 +32,8 @@ export async function compareSettings(
   file: PresentFile,
 ): Promise<readonly SettingDifference[]> {
   const { context } = region;
-  const [former, next] = [parseValues(file.present), parseValues(file.wanted)];
+  const former = parseValues(file.present);
+  const next = parseValues(file.wanted);
   const names = [...new Set([...next.keys(), ...former.keys()])].filter((name) => former.get(name) !== next.get(name));
   const server = names.length === 0 ? undefined : await askServer(region, facts);
   const predicted = predictNodeSettings(context, getHostFacts(facts, file.node));

@@ -77,3 +77,6 @@ export function findUndoneSecret(missed: readonly ChangeEntry[], secret: SecretE
   if (last === undefined || state === 'same') return undefined;
   return sinceStamp === 'same' || (state === 'differs' && savedMs < last.entry.beganMs) ? last : undefined;
 }
+
+/** A file with this line has seen the change. */
+export const formatOriginLine = ({ id }: ChangeEntry): string => `# cfha change ${id}`;

@@ -19,7 +19,9 @@ const isReportDue = (seconds: number, isFirst: boolean): boolean =>
 /** A terminal gets one line that changes. A file or a pipe gets a line after a long silence. */
 export function createActivity({ err, showLiveLine }: ActivityOutput): Activity {
   let timer: NodeJS.Timeout | undefined;
-  let [doing, seconds, isFirst] = ['', 0, true];
+  let doing = '';
+  let seconds = 0;
+  let isFirst = true;
   const draw = (): void => showLiveLine?.(`      ${seconds} s: ${doing}`);
   const tick = (): void => {
     seconds += 1;
@@ -37,7 +39,8 @@ export function createActivity({ err, showLiveLine }: ActivityOutput): Activity 
     end: () => {
       if (timer !== undefined) showLiveLine?.('');
       clearInterval(timer);
-      [timer, seconds] = [undefined, 0];
+      timer = undefined;
+      seconds = 0;
     },
   };
 }

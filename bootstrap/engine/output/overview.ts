@@ -28,7 +28,7 @@ export function buildOverview<F extends Facts>(
 ): Overview {
   const predicted = predictPendingRestarts(facts, review.settings);
   const selectOpen = (all: readonly Goal<F>[]) => all.filter((goal) => goal.lacks(predicted).length > 0);
-  const mayRestart = request.mayRestart || request.switchover;
+  const mayRestart = request.mayRestart || request.switchover === true;
   const effects = selectOpen([...goals, ...later]).flatMap((goal) => listEffects(goal, predicted, mayRestart));
   // A joining node lacks almost everything, as does a region before its cutover. The values of the settings say more
   // than the name of their file.

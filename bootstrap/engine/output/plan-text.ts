@@ -49,9 +49,8 @@ export function formatOverview({ subject, changes, differences, effects }: Overv
 export function formatFindings(messages: readonly Message[]): readonly string[] {
   const formatRemedy = (message: Message): string =>
     `    ${formatMessage(message).todo}${isPreflightWarningCode(message.code) ? `\n    To accept this warning: --accept ${message.code}` : ''}`;
-  const buildKey = (message: Message): string => message.code + formatRemedy(message);
-  const groups = [...new Set(messages.map(buildKey))].map((key) => messages.filter((one) => buildKey(one) === key));
-  return groups.flatMap((group) => [
+  const groups = Map.groupBy(messages, (message) => message.code + formatRemedy(message));
+  return [...groups.values()].flatMap((group) => [
     ...group.map((message) => `  ${message.code}: ${formatMessage(message).says}`),
     ...group.slice(0, 1).map(formatRemedy),
   ]);

@@ -80,7 +80,8 @@ export function createPrinter(output: PrinterOutput): Printer {
     ...format,
     expect: counter.expect,
     conclude: ({ id, title }) => {
-      [last, isPart] = [counter.take(id), true];
+      last = counter.take(id);
+      isPart = true;
       format.hint(formatGoalLine(title, 'started', last));
       output.onStep?.({ says: describeWork(title), ...last });
     },
@@ -102,7 +103,8 @@ function createTextPrinter(output: PrinterOutput): Format {
     activity.end();
     output[stream](text);
   };
-  const [out, line] = [(text: string) => write('out', text), (text: string) => write('err', `${text}\n`)];
+  const out = (text: string) => write('out', text);
+  const line = (text: string) => write('err', `${text}\n`);
   // A change of the nodes has two preflights, and a goal may have the effects of the overview.
   const said = new Set<string>();
   const sayOnce = (text: string, indent = ''): void => {

@@ -4,39 +4,22 @@ import type { Hosts } from '../../../lib/host/hosts.ts';
 import { redactSecrets } from '../../../lib/host/log.ts';
 import { formatUrlHost } from '../../../lib/host/network/address.ts';
 import { quoted } from '../../../lib/host/processes/shell.ts';
+import { isWatchdogFencingEnabled } from '../../../lib/pacemaker/cib/values.ts';
+import { listFenceDevices } from '../../../region/inventory/fence-devices.ts';
 import { findPrimary } from '../../cluster/health-goals.ts';
-import type { RegionContext } from '../../context.ts';
+import { listSecrets, type RegionContext } from '../../context.ts';
 import { findClusterFacts, type Facts } from '../../look/facts.ts';
 import { listCibDiffCommands } from '../../cluster/cib/goals.ts';
-import type { Goal } from '../goal.ts';
+import { findUnreachedGoals, type Goal } from '../goal.ts';
 import { getClientAddress } from '../../../region/inventory/virtual-ips.ts';
 import { describeRegion, type RegionSpec } from '../../../region/file/schema.ts';
 import { withReaderTests, type GoalLoopOutcome } from '../goal-loop.ts';
-import { describeHostLoss, survivesHostLoss } from '../../fencing/host-loss.ts';
 import type { PlannedGoal } from './plan-text.ts';
 import { isNewRegion } from './overview.ts';
-import { listSecrets } from '../secrets.ts';
 import type { Message } from '../../../region/messages.ts';
-import type { BootstrapRequest, BootstrapRunContext } from '../../request.ts';
+import type { BootstrapRequest, BootstrapRunContext, ExitCode } from '../../request.ts';
 import { readStatusObjection } from './final-status.ts';
 import { moveSecretsToInput } from '../secret-parameters.ts';
-import type { ExitCode } from '../../exit-code.ts';
-
-export type UnreachedGoal<F = Facts> = {
-  readonly goal: Goal<F>;
-  readonly lacks: readonly string[];
-  readonly restarts: readonly string[];
-};
-
-/**
- * Returns each goal that the nodes have not reached. `lacks`: how the nodes differ from that state. `restarts`: the
- * resources or servers that its commands restart.
- */
-export function findUnreachedGoals<F>(goals: readonly Goal<F>[], facts: F): UnreachedGoal<F>[] {
-  return goals
-    .map((goal) => ({ goal, lacks: goal.lacks(facts), restarts: goal.restarts?.(facts) ?? [] }))
-    .filter(({ lacks }) => lacks.length > 0);
-}
 
 /** Prints the commands that cfha bootstrap would run, and how the CIB would change. Changes nothing. */
 export async function printPlan<F extends Facts>(
@@ -191,6 +174,24 @@ function describeFollowers({ nodes }: RegionSpec, primary: string): string {
 function printHostLoss({ printer }: BootstrapRequest, { spec, adoption }: RegionContext, outcome: Success): void {
   const isNews = outcome.isBuild || spec.fencing.watchdog !== undefined;
   if (adoption === undefined && outcome.hasChanged && isNews) printer.hint(describeHostLoss(spec, outcome.facts));
+}
+
+/**
+ * Whether the region survives the loss of a host together with its fence devices, as when a hypervisor or a server's
+ * power fails. `facts`: those at the end of a run, in which the watchdog level may still wait for --restart.
+ */
+function survivesHostLoss({ fencing }: RegionSpec, facts: Facts): boolean {
+  const properties = findClusterFacts(facts)?.configuration.properties ?? {};
+  return fencing.sbd !== undefined || (fencing.watchdog !== undefined && isWatchdogFencingEnabled(properties));
+}
+
+function describeHostLoss(spec: RegionSpec, facts: Facts): string {
+  const start = `If a host is lost${listFenceDevices(spec).length > 0 ? ' together with its fence devices' : ''},`;
+  if (survivesHostLoss(spec, facts)) return `${start} this region fails over by itself.`;
+  const keys = spec.nodes.length > 2 || spec.quorum !== undefined ? 'fencing.watchdog' : 'quorum and fencing.watchdog';
+  const remedy =
+    spec.fencing.watchdog === undefined ? `add ${keys} to the region file` : 'run cfha apply with --restart';
+  return `${start} this region waits until an administrator runs cfha confirm-off. To avoid that, ${remedy}.`;
 }
 
 /**

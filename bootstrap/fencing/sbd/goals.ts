@@ -7,7 +7,6 @@ import { findStartDelaySeconds, findDiskFencingSeconds } from '../../../region/i
 import type { RegionContext } from '../../context.ts';
 import {
   listProblemsOnNodes,
-  listNodeNames,
   writeFileCommand,
   requireRepairs,
   listFileProblems,
@@ -54,7 +53,7 @@ function buildDisksSharedGoal(context: RegionContext, sbd: SbdSpec): Goal {
   const listProblems = (facts: Facts, disk: string): string[] => {
     const written = findDisk(facts, first, disk);
     if (written?.state !== 'made') return [`${first}: ${disk} has no sbd header`];
-    return listProblemsOnNodes(listNodeNames(context), facts, (_, node) => {
+    return listProblemsOnNodes(context, facts, (_, node) => {
       const read = findDisk(facts, node, disk);
       return read?.state === 'made' && read.uuid === written.uuid ? [] : [`${disk} is another disk than on ${first}`];
     });

@@ -4,9 +4,7 @@
 import type { Argv } from '../../../lib/host/processes/exec.ts';
 import type { NodeLayout } from '../../../region/inventory/node-layout.ts';
 import type { WatchdogLevel } from '../../../region/inventory/watchdog-level.ts';
-import type { RegionSpec } from '../../../region/file/schema.ts';
 import type { SbdSpec } from '../../../region/file/schema/fencing.ts';
-import type { DeviceQuestion } from '../../storage/facts.ts';
 
 export const sbdUnit = 'sbd.service';
 
@@ -32,7 +30,7 @@ SBD_SYNC_RESOURCE_STARTUP=yes
 `;
 }
 
-const watchdogLevelHeader = '# Written by cfha bootstrap from fencing.watchdog in the region file.';
+export const watchdogLevelHeader = '# Written by cfha bootstrap from fencing.watchdog in the region file.';
 
 /**
  * Returns sbd's settings for `fencing.watchdog`. The reset flushes nothing, because a disk that hangs would delay it.
@@ -51,20 +49,6 @@ SBD_DELAY_START=${String(startDelaySeconds)}
 SBD_TIMEOUT_ACTION=noflush,reboot
 SBD_SYNC_RESOURCE_STARTUP=yes
 `;
-}
-
-/** Returns what the look reads: whether the watchdog exists, what sbd is set up for, and the header of each disk. */
-export function buildSbdQuestion(
-  { fencing: { sbd, watchdog } }: RegionSpec,
-  layout: NodeLayout,
-): DeviceQuestion['sbd'] {
-  const devices = sbd ?? { watchdog: watchdog?.device ?? '', disks: [] };
-  return {
-    watchdog: devices.watchdog,
-    disks: devices.disks,
-    settings: sbdSettingsPath(layout),
-    levelHeader: watchdogLevelHeader,
-  };
 }
 
 const keepSettingsProgram = `[ ! -f "$1" ] || grep -q '^# Written by cfha bootstrap' "$1" || cp -p --backup=numbered -- "$1" "$1.before-cfha"

@@ -5,7 +5,7 @@ import { isWatchdogFencingEnabled } from '../../../lib/pacemaker/cib/values.ts';
 import { attributes } from '../../../meta/attributes.ts';
 import { findPrimary } from '../../cluster/health-goals.ts';
 import type { RegionContext } from '../../context.ts';
-import { isFileUpToDate, listNodeNames, systemctlCommand } from '../../engine/requirements.ts';
+import { isFileUpToDate, listNodeNames, systemctlCommand, collectFromNodes } from '../../engine/requirements.ts';
 import { sbdRestartCall, awaitStreamingCall } from './restart-call.ts';
 import { formatDisklessSbdSettings, sbdUnit, sbdSettingsPath, withSbdSettingsCopy } from './settings.ts';
 import { executablePath } from '../../../region/inventory/paths.ts';
@@ -60,7 +60,7 @@ export function buildWatchdogPreparedGoals(context: RegionContext): Goal[] {
     // Debian's package enables sbd, which would start with the package's settings after a reboot.
     return enabled ? [systemctlCommand(on, 'disable', sbdUnit)] : [];
   };
-  const commands = (facts: Facts) => listNodeNames(context).flatMap((on) => listCommands(getHostFacts(facts, on), on));
+  const commands = (facts: Facts) => collectFromNodes(context, facts, listCommands);
   return [
     ...buildDeviceBeforeSbdGoals(context),
     {

@@ -1,14 +1,14 @@
 // Reads each node's distribution and installed programs (its survey), and installs missing packages. Both steps precede
 // the preflight (bootstrap's checks before any other change), which needs programs from these packages.
 import type { Connections } from '../../../lib/host/connections.ts';
+import { findUnreachedGoals, type UnreachedGoal } from '../../engine/goal.ts';
 import { findLockedNode, formatLockWarning } from '../../engine/nodes-lock.ts';
 import { reportFailedPreflight, type ClassifiedFindings } from '../../preflight/classified-findings.ts';
 import { selectUsableHosts } from '../../preflight/usable-hosts.ts';
 import { surveyNodes } from '../../preflight/measure/preflight-scripts.ts';
-import type { BootstrapRequest } from '../../request.ts';
+import type { BootstrapRequest, ExitCode } from '../../request.ts';
 import { openRunLog } from '../../engine/run-log.ts';
-import { findUnreachedGoals, reportUnfinished, type UnreachedGoal } from '../../engine/output/run-result.ts';
-import type { ExitCode } from '../../exit-code.ts';
+import { reportUnfinished } from '../../engine/output/run-result.ts';
 import { listNodeDifferenceFindings } from '../../preflight/findings/node-differences.ts';
 import { listHostFindings, type SurveyResult } from '../../preflight/findings/hosts.ts';
 import { buildPackagesInstalledGoals, type SurveysByHost } from './goals.ts';
@@ -46,17 +46,13 @@ function isFixedByPackages(message: Message): boolean {
  * the run. If one does, the run ends with it: the rest of the preflight would only report the missing programs.
  */
 export async function surveyAndInstall(given: PackageInstallationInput): Promise<SurveyOutcome> {
-  const { request, hosts } = given;
-  const busy = request.mode === 'check' ? undefined : await findLockedNode(hosts, hosts.names);
-  if (busy === undefined) return surveyFreeNodes(given);
-  // The survey of a run would stall the other change. That of a plan takes no lock.
-  if (request.mode !== 'plan') return refuse(request, busy);
-  request.printer.hint(formatLockWarning(busy));
-  return surveyFreeNodes(given);
-}
-
-async function surveyFreeNodes(given: PackageInstallationInput): Promise<SurveyOutcome> {
   const { request, spec, hosts } = given;
+  const busy = request.mode === 'check' ? undefined : await findLockedNode(hosts, hosts.names);
+  if (busy !== undefined) {
+    // The survey of a run would stall the other change. That of a plan takes no lock.
+    if (request.mode !== 'plan') return refuse(request, busy);
+    request.printer.hint(formatLockWarning(busy));
+  }
   const surveys = await surveyNodes(spec, hosts);
   const first = selectUsableSurveys(surveys);
   // Halfway through an update, the preflight would report stopped servers and missing data, with remedies that do harm.

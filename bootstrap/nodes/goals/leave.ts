@@ -8,7 +8,7 @@ import { repositoryFiles, withdrawAccessArgv } from '../../../region/repository/
 import { archiveFilePaths } from '../../backup/archive/files.ts';
 import { findPrimary } from '../../cluster/health-goals.ts';
 import type { RegionContext } from '../../context.ts';
-import { listNodeNames, listProblemsOnNodes, requireOnEachNode, lackUnless } from '../../engine/requirements.ts';
+import { listProblemsOnNodes, requireOnEachNode, lackUnless } from '../../engine/requirements.ts';
 import { findClusterFacts, getHostFacts, findClusterNode, type Facts, type HostFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../../engine/goal.ts';
 import { buildNodesAuthenticatedGoal, buildNodesOnlineGoal, buildPcsdRunningGoal } from '../../cluster/goals.ts';
@@ -120,9 +120,7 @@ function buildNoMemberGoal({ node, on, others, change }: StepContext): Goal {
         ? [`${node} is not reached: if it returns with its services, repeat this command to take it out of service`]
         : [],
     lacks: (facts) => [
-      ...listProblemsOnNodes(listNodeNames(others), facts, (host) =>
-        lackUnless(!isConfigured(host), `corosync.conf has ${node}`),
-      ),
+      ...listProblemsOnNodes(others, facts, (host) => lackUnless(!isConfigured(host), `corosync.conf has ${node}`)),
       ...lackUnless(!isInCib(facts, node), `Pacemaker knows ${node}`),
     ],
     commands: (facts) =>

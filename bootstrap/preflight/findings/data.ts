@@ -2,7 +2,8 @@
 import { getOwn } from '../../../lib/own-property.ts';
 import { formatSize, parseSize } from '../../../lib/units/size.ts';
 import type { RegionContext } from '../../context.ts';
-import type { DataFacts, Facts, HostFacts } from '../../look/facts.ts';
+import type { DataFacts } from '../../database/facts.ts';
+import type { Facts, HostFacts } from '../../look/facts.ts';
 import type { NodeLayout } from '../../../region/inventory/node-layout.ts';
 import type { DiskSpace } from '../measure/probe.ts';
 import type { Message } from '../../../region/messages.ts';

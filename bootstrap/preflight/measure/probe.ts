@@ -88,7 +88,8 @@ async function probeHost(request: ProbeRequest, exec: Exec): Promise<HostProbe> 
     readStarters(exec, serviceUser),
     readAutomaticUpdates(exec),
   ]);
-  const [portUsed, space] = [listening.stdout.trim() !== '', { free, kind, readOnly, at }];
+  const portUsed = listening.stdout.trim() !== '';
+  const space = { free, kind, readOnly, at };
   return { ...vips, ...updates, portUsed, space, source: source ?? upgrade, fencing, quorumClosed, starters };
 }
 

@@ -5,9 +5,10 @@ import { parseServerOptions } from '../../../lib/postgres/settings/config-files.
 import { parseConfigText } from '../../../lib/postgres/settings/config-text.ts';
 import { megabyte } from '../../../lib/units/size.ts';
 import type { RegionContext } from '../../context.ts';
+import type { SettingLine } from '../facts.ts';
 import { formatServerSettings } from '../server-settings.ts';
 import { deriveCarryRules, keptLimits } from '../../source/physical/settings.ts';
-import type { HostFacts, SettingLine } from '../../look/facts.ts';
+import type { HostFacts } from '../../look/facts.ts';
 import { listForeignLines, listSettingsToRemove, overridesCfhaConf } from '../foreign-settings.ts';
 import type { LocateKey } from '../../preflight/findings/settings/settings.ts';
 import { listAgentParameters } from '../../../region/file/schema.ts';

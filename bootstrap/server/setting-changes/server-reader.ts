@@ -82,7 +82,9 @@ type NewInstance = z.infer<typeof newInstanceSchema>;
 
 /** Only a server tells the defaults and units of its build, and only initdb tells what it chooses on this host. */
 async function askNewInstance({ bindir, options }: NewInstance, work: string, exec: Exec): Promise<string> {
-  const [initdb, data, rows] = [`${bindir}/initdb`, `${work}/data`, `${work}/rows`];
+  const initdb = `${bindir}/initdb`;
+  const data = `${work}/data`;
+  const rows = `${work}/rows`;
   const noSync = (await exec({ argv: [initdb, '--help'] })).stdout.includes('-N,') ? ['-N'] : [];
   await run(exec, { argv: [initdb, '-D', data, '--auth=reject', ...noSync, ...options] });
   const input = `COPY (${settingsSql.replaceAll('\n', '')}) TO '${rows}' (FORMAT csv, QUOTE E'\\001', DELIMITER E'\\002')\n`;
@@ -152,7 +154,8 @@ export function parseServer(answers: ServerAnswers): FormerServer & { readonly o
     ...shown,
   ]);
   const all = new Map([...toValues(rows), ...shown]);
-  const [config, data] = [all.get('config_file'), all.get('data_directory')];
+  const config = all.get('config_file');
+  const data = all.get('data_directory');
   const [connections] = parseRows(z.number(), answers.connections);
   return {
     definitions,

@@ -60,7 +60,8 @@ function readRecord(files: StateFiles): Values {
 /** Of its former cfha.conf, a backup hands on only `postgres.settings` (restore/former-settings.ts). */
 function selectBackupValues(files: StateFiles): Values {
   const former = readText(files, 'cfha.conf');
-  const [own, chosen] = [parseValues(former), former.split(chosenSettingsHeading)[1] ?? ''];
+  const own = parseValues(former);
+  const chosen = former.split(chosenSettingsHeading)[1] ?? '';
   const { values } = readConfiguration(new Map([...files, ['cfha.conf', Buffer.from(chosen)]]));
   return new Map([...values, ...selectValues(readRecord(files), (name, value) => own.get(name) !== value)]);
 }
@@ -80,7 +81,8 @@ function deriveSlotLimits({ slots, origins }: ServerUse, definitions: Definition
 }
 
 export function parseStoredServer({ files, control, definitions, isBackup }: StoredData): FormerServer {
-  const [read, recorded] = [readConfiguration(files), readRecord(files)];
+  const read = readConfiguration(files);
+  const recorded = readRecord(files);
   const isComplete = read.isComplete || recorded.size > 0;
   const use = parseStoredUse(files, findLastCheckpoint({ code: 0, stdout: control, stderr: '' }));
   const [defaults, ofControl] = isComplete ? [listDefaults(definitions), []] : [[], parseControlSettings(control)];

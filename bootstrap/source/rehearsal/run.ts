@@ -6,7 +6,6 @@ import { quoted } from '../../../lib/host/processes/shell.ts';
 import { isPreflightWarningCode, type Message } from '../../../region/messages.ts';
 import { reportUnfinished } from '../../engine/output/run-result.ts';
 import { listNodeNames } from '../../engine/requirements.ts';
-import type { ExitCode } from '../../exit-code.ts';
 import { serviceUser } from '../../server/data-directory.ts';
 import { formatPrivateConnection } from '../../database/private-socket.ts';
 import type { RunSteps } from '../../engine/goal-run.ts';
@@ -18,7 +17,7 @@ import {
   type ClassifiedFindings,
 } from '../../preflight/classified-findings.ts';
 import { lockIdleNodes } from '../../engine/procedure-guard.ts';
-import type { BootstrapRunContext } from '../../request.ts';
+import type { BootstrapRunContext, ExitCode } from '../../request.ts';
 import { listDifferenceFindings, type Difference } from '../comparison/difference.ts';
 import { askDifferences, buildComparison } from '../comparison/request.ts';
 import { formatNames } from '../findings/move-notes.ts';

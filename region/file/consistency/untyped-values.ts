@@ -4,8 +4,10 @@ import { findAddressFault } from '../../../lib/config-file/network-values.ts';
 
 export type UntypedMapping = Readonly<Record<string, unknown>>;
 
-export const toMapping = (value: unknown): UntypedMapping =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as UntypedMapping) : {};
+export const isMapping = (value: unknown): value is UntypedMapping =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+export const toMapping = (value: unknown): UntypedMapping => (isMapping(value) ? value : {});
 export const toList = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 export const toText = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined);
 

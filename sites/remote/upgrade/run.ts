@@ -1,9 +1,9 @@
 // cfha upgrade-cfha for a pair: the standby, the primary, and then each witness.
-import type { ExitCode } from '../../../bootstrap/exit-code.ts';
 import {
   checkInstalledExecutables,
   tryNewExecutable,
 } from '../../../bootstrap/hosts/executable/installed-executable.ts';
+import type { ExitCode } from '../../../bootstrap/request.ts';
 import type { Message } from '../../../region/messages.ts';
 import { performUpgrade } from '../../../update/cfha-upgrade/rollout.ts';
 import { mergeSiteAndWitnessFacts, type PairFacts } from '../../bootstrap/facts.ts';

@@ -1,6 +1,5 @@
 // Bootstrap's look, and other node calls, for tests that have no connection of cfha to the host.
-import { toHostFacts } from '../../../bootstrap/look/facts-reader.ts';
-import type { HostFacts } from '../../../bootstrap/look/facts.ts';
+import { toHostFacts, type HostFacts } from '../../../bootstrap/look/facts.ts';
 import { lookCall, type LookAnswer } from '../../../bootstrap/look/call.ts';
 import { parseCallAnswer } from '../../../lib/host/node-calls/call.ts';
 import { buildVariable, ownBuild } from '../../../lib/host/node-calls/protocol.ts';

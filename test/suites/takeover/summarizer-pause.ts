@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { formatServerFactsSql } from '../../../bootstrap/server/facts-sql.ts';
+import { formatServerFactsSql } from '../../../bootstrap/server/facts.ts';
 import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
 import { takeSummarizerStep } from '../../../lib/postgres/summarizer/pause.ts';
 import { createMonitorContext } from '../../../status/collect/server/local-query.ts';

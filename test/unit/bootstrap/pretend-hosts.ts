@@ -1,10 +1,12 @@
 // Simulated hosts: every command of bootstrap has its effect on their data.
+import type { FileFacts } from '../../../bootstrap/look/call.ts';
 import { healthRole } from '../../../lib/postgres/server/health-role.ts';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { UnitFacts } from '../../../node/facts/units.ts';
 import { listVirtualIps } from '../../../region/inventory/virtual-ips.ts';
 import { buildRegionContext, type RegionContext } from '../../../bootstrap/context.ts';
-import type { CorosyncFacts, Facts, FileFacts, HostFacts, UnitFacts } from '../../../bootstrap/look/facts.ts';
+import type { CorosyncFacts, Facts, HostFacts } from '../../../bootstrap/look/facts.ts';
 import type { Command } from '../../../bootstrap/engine/goal.ts';
 import { findNodeLayout } from '../../../region/inventory/node-layout.ts';
 import type { SideEffects } from '../../../bootstrap/engine/goal-loop.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import * as fc from 'fast-check';
+import { formatServerFactsSql } from '../../../bootstrap/server/facts.ts';
 import { parseScriptOutput } from '../../../lib/host/processes/script-output.ts';
-import { formatServerFactsSql } from '../../../bootstrap/server/facts-sql.ts';
 import { parseSurvey, formatSurveyScript } from '../../../bootstrap/hosts/survey.ts';
 import { OperationalError, type Result } from '../../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
@@ -125,7 +125,7 @@ describe('a look', () => {
       replicationUse: { slots: [{ name: 'db2', logical: false, inUse: true }], receivers: ['db2'], origins: [] },
       firewall: false,
       vipAnswers: true,
-      runnablePrograms: [],
+      hasBackup: false,
       cluster: undefined,
     });
   });

@@ -2,8 +2,9 @@
 import { getOwn } from '../../../../lib/own-property.ts';
 import type { RegionContext } from '../../../context.ts';
 import { isFileUpToDate } from '../../../engine/requirements.ts';
+import type { SbdDiskFacts } from '../../../fencing/sbd/disk.ts';
 import { sbdUnit } from '../../../fencing/sbd/settings.ts';
-import type { HostFacts, SbdDiskFacts } from '../../../look/facts.ts';
+import type { HostFacts } from '../../../look/facts.ts';
 import type { Message } from '../../../../region/messages.ts';
 import { isRegionCluster } from '../../../cluster/goals.ts';
 import { buildSbdSettingsFile } from '../../../fencing/sbd/goals.ts';

@@ -1,8 +1,9 @@
 // Findings about settings that an administrator has written into PostgreSQL's configuration files, or with ALTER
 // SYSTEM.
 import type { RegionContext } from '../../../context.ts';
-import type { Facts, SettingLine } from '../../../look/facts.ts';
+import type { Facts } from '../../../look/facts.ts';
 import type { Message } from '../../../../region/messages.ts';
+import type { SettingLine } from '../../../server/facts.ts';
 import { classifyForeignSettings, listSettingsToRemove } from '../../../server/foreign-settings.ts';
 import type { LocateKey } from './settings.ts';
 

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { formatRolesAndDatabasesSql } from '../../../../bootstrap/database/roles.ts';
-import { formatServerFactsSql } from '../../../../bootstrap/server/facts-sql.ts';
+import { formatServerFactsSql } from '../../../../bootstrap/server/facts.ts';
 import { createServerChecker } from '../../../../serve/watch.ts';
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
 import { withServiceClient } from '../../../../lib/postgres/client/libpq/service-file.ts';

@@ -29,7 +29,7 @@ async function createInstance(server: Server): Promise<void> {
     const host = getHostFacts(await look(context), 'db1');
     expectEqual(host.server.state, 'primary', 'the server');
     expectEqual(
-      context.serverFiles.filter((file) => !isFileUpToDate(file, host)),
+      [context.settingsFile].filter((file) => !isFileUpToDate(file, host)),
       [],
       'the outdated files',
     );

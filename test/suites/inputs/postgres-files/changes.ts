@@ -35,8 +35,8 @@ const anyone = { database: 'all', role: 'all', address: '10.9.0.0/16' };
 const apply = (context: RegionContext): Promise<unknown> =>
   reach(context, [buildSettingsWrittenGoal(context), buildAccessWrittenGoal(context)]);
 
-const readFiles = ({ accessFile, serverFiles }: RegionContext): Buffer[] =>
-  [accessFile, ...serverFiles].map(({ path }) => readFileSync(path));
+const readFiles = ({ accessFile, settingsFile }: RegionContext): Buffer[] =>
+  [accessFile, settingsFile].map(({ path }) => readFileSync(path));
 
 /** Keys of `postgres` that only a starting server refuses, each with the cause. */
 const refusals: readonly (readonly [object, RegExp])[] = [

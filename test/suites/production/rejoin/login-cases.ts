@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { listLoginRepairs } from '../../../../bootstrap/database/role-changes.ts';
-import { formatServerFactsSql } from '../../../../bootstrap/server/facts-sql.ts';
+import { formatServerFactsSql } from '../../../../bootstrap/server/facts.ts';
 import { startPrimary } from '../../../harness/backup/servers.ts';
 import { must, postgres, sql, type Instance } from '../../../harness/postgres/instance.ts';
 import type { ProductionCase, Stage } from '../../../harness/production/stage.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { findUnreachedGoals } from '../../../../bootstrap/engine/output/run-result.ts';
+import { findUnreachedGoals } from '../../../../bootstrap/engine/goal.ts';
 import { reachGoals } from '../../../../bootstrap/engine/goal-loop.ts';
 import type { RegionContext } from '../../../../bootstrap/context.ts';
 import { findClusterFacts, type Facts } from '../../../../bootstrap/look/facts.ts';

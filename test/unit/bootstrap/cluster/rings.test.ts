@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
-import { parseDeviceVote } from '../../../../bootstrap/cluster/corosync/device-vote.ts';
 import { buildQuorumDevicePresentGoals } from '../../../../bootstrap/cluster/corosync/quorum-device-goals.ts';
+import { parseDeviceVote } from '../../../../bootstrap/cluster/facts.ts';
 import { listOddNodesNotes } from '../../../../bootstrap/preflight/findings/cluster.ts';
 import { findConsistencyProblems } from '../../../../region/file/consistency.ts';
 import { listPortOpenings } from '../../../../bootstrap/network/port-openings.ts';

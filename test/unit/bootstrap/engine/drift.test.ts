@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { findUnreachedGoals } from '../../../../bootstrap/engine/output/run-result.ts';
+import { findUnreachedGoals } from '../../../../bootstrap/engine/goal.ts';
 import { listGoals } from '../../../../bootstrap/plan.ts';
 import { buildDesiredConfiguration } from '../../../../bootstrap/cluster/cib/desired-configuration.ts';
 import { reachGoals } from '../../../../bootstrap/engine/goal-loop.ts';

@@ -1,10 +1,9 @@
 import { beforeAll, describe, expect, it } from '@jest/globals';
 import { buildRegionHealthyGoal } from '../../../../bootstrap/cluster/health-goals.ts';
 import type { Facts } from '../../../../bootstrap/look/facts.ts';
-import type { RegionContext } from '../../../../bootstrap/context.ts';
+import { listSecrets, type RegionContext } from '../../../../bootstrap/context.ts';
 import { listGoals } from '../../../../bootstrap/plan.ts';
 import { reachGoals } from '../../../../bootstrap/engine/goal-loop.ts';
-import { listSecrets } from '../../../../bootstrap/engine/secrets.ts';
 import { endsTheSame } from '../killed-anywhere.ts';
 import { aContext, aSpec, PretendHosts, three } from '../pretend-hosts.ts';
 import { aNode } from '../../agent/pretend-region.ts';

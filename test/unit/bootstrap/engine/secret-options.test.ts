@@ -1,5 +1,6 @@
 // A fence agent may need a second secret, such as snmp_priv_passwd, which the region file has among the options.
 import { describe, expect, it } from '@jest/globals';
+import { listSecrets } from '../../../../bootstrap/context.ts';
 import { createPrinter } from '../../../../bootstrap/engine/output/printer.ts';
 import { reachGoals } from '../../../../bootstrap/engine/goal-loop.ts';
 import { printPlan } from '../../../../bootstrap/engine/output/run-result.ts';
@@ -9,7 +10,6 @@ import { listGoals } from '../../../../bootstrap/plan.ts';
 import type { BootstrapRunContext } from '../../../../bootstrap/request.ts';
 import type { Hosts } from '../../../../lib/host/hosts.ts';
 import { discardingLog } from '../../../../lib/host/log.ts';
-import { listSecrets } from '../../../../bootstrap/engine/secrets.ts';
 import { findCibDifferences, listEditCommands } from '../../../../bootstrap/cluster/cib/configuration-differences.ts';
 import { buildDesiredConfiguration } from '../../../../bootstrap/cluster/cib/desired-configuration.ts';
 import { listDeviceAnswerFindings } from '../../../../bootstrap/preflight/findings/fencing/devices.ts';

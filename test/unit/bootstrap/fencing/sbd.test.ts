@@ -3,8 +3,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
+import type { SbdDiskFacts } from '../../../../bootstrap/fencing/sbd/disk.ts';
 import { formatSbdSettings, withSbdSettingsCopy } from '../../../../bootstrap/fencing/sbd/settings.ts';
-import type { HostFacts, SbdDiskFacts } from '../../../../bootstrap/look/facts.ts';
+import type { HostFacts } from '../../../../bootstrap/look/facts.ts';
 import { buildDesiredConfiguration } from '../../../../bootstrap/cluster/cib/desired-configuration.ts';
 import { buildSbdGoals, buildSbdSettingsFile } from '../../../../bootstrap/fencing/sbd/goals.ts';
 import { listGoals } from '../../../../bootstrap/plan.ts';
@@ -74,7 +75,8 @@ describe('the goals of sbd', () => {
 
 describe('the preflight of sbd', () => {
   const file = buildSbdSettingsFile(context, sbd, 'db1');
-  const [on, off] = [true, false].map((active) => ({ active, enabled: active }));
+  const on = { active: true, enabled: true };
+  const off = { active: false, enabled: false };
   const corosync = { name: 'dc1', nodes: context.spec.nodes, twoNode: true, waitForAll: true };
   const created = { ...withHeader('a'), corosync, units: { 'corosync.service': off } };
   const running = { ...created, files: { [file.path]: file }, units: { 'corosync.service': on, 'sbd.service': on } };

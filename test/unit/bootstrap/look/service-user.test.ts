@@ -13,6 +13,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { toHostFacts } from '../../../../bootstrap/look/facts.ts';
 import { hashText } from '../../../../lib/host/files/transfer.ts';
 import { quoted } from '../../../../lib/host/processes/shell.ts';
 import { isRoot } from '../../service-user.ts';
@@ -20,7 +21,6 @@ import { asRoot } from '../../skipping.ts';
 import { aContext } from '../pretend-hosts.ts';
 import { buildLookRequest } from '../../../../bootstrap/look/look-request.ts';
 import { lookAtHost } from '../../../../bootstrap/look/call.ts';
-import { toHostFacts } from '../../../../bootstrap/look/facts-reader.ts';
 import { hashExecutable } from '../../../../bootstrap/look/files.ts';
 import { readArchive } from '../../../../bootstrap/backup/archive/facts.ts';
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';

@@ -1,4 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
+import { listSecrets } from '../../../../bootstrap/context.ts';
 import { disableStatementLoggingSql } from '../../../../lib/postgres/sql/secret-statements.ts';
 import { hashText } from '../../../../lib/host/files/transfer.ts';
 import { discardingLog } from '../../../../lib/host/log.ts';
@@ -19,7 +20,6 @@ import { formatServerSettings } from '../../../../bootstrap/server/server-settin
 import { formatRolesAndDatabasesSql } from '../../../../bootstrap/database/roles.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
 import { parseConfigText } from '../../../../lib/postgres/settings/config-text.ts';
-import { listSecrets } from '../../../../bootstrap/engine/secrets.ts';
 import { listGoals } from '../../../../bootstrap/plan.ts';
 
 describe('a verifier', () => {

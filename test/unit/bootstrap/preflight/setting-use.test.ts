@@ -1,5 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
-import type { Facts, SettingLine } from '../../../../bootstrap/look/facts.ts';
+import type { Facts } from '../../../../bootstrap/look/facts.ts';
+import type { SettingLine } from '../../../../bootstrap/server/facts.ts';
 import { formatMessage } from '../../../../region/messages.ts';
 import { listSettingTooLowFindings } from '../../../../bootstrap/preflight/findings/settings/setting-use.ts';
 import { aContext, aFile, aSpec } from '../pretend-hosts.ts';

@@ -1,7 +1,8 @@
 import { totalmem } from 'node:os';
 import { describe, expect, it } from '@jest/globals';
 import { buildCapacityRequest, measureCapacity, type Capacity } from '../../../../bootstrap/hosts/capacity.ts';
-import type { Facts, StorageFacts } from '../../../../bootstrap/look/facts.ts';
+import type { Facts } from '../../../../bootstrap/look/facts.ts';
+import type { StorageFacts } from '../../../../bootstrap/storage/block-device.ts';
 import { formatMessage, isNote } from '../../../../region/messages.ts';
 import { buildArchiveMountedGoals } from '../../../../bootstrap/storage/goals.ts';
 import { listSizingFindings } from '../../../../bootstrap/preflight/findings/sizing.ts';

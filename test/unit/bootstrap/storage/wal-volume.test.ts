@@ -3,12 +3,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from '@jest/globals';
 import { listLabelledFolders } from '../../../../bootstrap/storage/selinux.ts';
-import type { HostFacts, WalVolumeFact } from '../../../../bootstrap/look/facts.ts';
+import type { HostFacts } from '../../../../bootstrap/look/facts.ts';
 import { listWalVolumeFindings } from '../../../../bootstrap/storage/wal-volume/findings.ts';
 import { buildWalVolumeGoals } from '../../../../bootstrap/storage/wal-volume/goals.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
 import { attachFirstWalCall, discardFirstWalCall } from '../../../../bootstrap/storage/wal-volume/calls.ts';
-import { readOwnerWalFacts, readWalPlaceFacts } from '../../../../bootstrap/storage/wal-volume/volume-facts.ts';
+import {
+  readOwnerWalFacts,
+  readWalPlaceFacts,
+  type WalVolumeFact,
+} from '../../../../bootstrap/storage/wal-volume/volume-facts.ts';
 import { localExec } from '../../../../lib/host/processes/spawn.ts';
 
 const contextWith = (wal: object) =>

@@ -2,12 +2,11 @@ import { tmpdir } from 'node:os';
 import { expect, it } from '@jest/globals';
 import { stringify } from 'yaml';
 import { reachGoals } from '../../../../bootstrap/engine/goal-loop.ts';
-import { buildRegionContext } from '../../../../bootstrap/context.ts';
+import { buildRegionContext, listSecrets } from '../../../../bootstrap/context.ts';
 import { findClusterFacts } from '../../../../bootstrap/look/facts.ts';
 import { buildFenceProbe } from '../../../../bootstrap/fencing/device-probe.ts';
 import { listGoals } from '../../../../bootstrap/plan.ts';
 import { parseRegionFile } from '../../../../region/file/region-file.ts';
-import { listSecrets } from '../../../../bootstrap/engine/secrets.ts';
 import { aContext, aFile, PretendHosts } from '../../bootstrap/pretend-hosts.ts';
 
 const password = { env: 'PASSWORD' };

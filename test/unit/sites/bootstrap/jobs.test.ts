@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import { findUnreachedGoals } from '../../../../bootstrap/engine/output/run-result.ts';
+import { findUnreachedGoals } from '../../../../bootstrap/engine/goal.ts';
 import type { PairContext } from '../../../../sites/bootstrap/context.ts';
 import { listPairGoals } from '../../../../sites/bootstrap/plan.ts';
 import { listHostUpgradeGoals } from '../../../../sites/remote/upgrade/goals.ts';

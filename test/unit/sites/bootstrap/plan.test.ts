@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { findUnreachedGoals } from '../../../../bootstrap/engine/output/run-result.ts';
+import { findUnreachedGoals } from '../../../../bootstrap/engine/goal.ts';
 import { agentPath, executablePath } from '../../../../region/inventory/paths.ts';
 import type { PairFacts } from '../../../../sites/bootstrap/facts.ts';
 import { appliesToSite, listPairFindings } from '../../../../sites/bootstrap/findings.ts';

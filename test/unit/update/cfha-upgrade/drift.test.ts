@@ -1,7 +1,7 @@
 // How the regions that each release has built differ from their files after an upgrade.
 import { describe, expect, it } from '@jest/globals';
 import assert from 'node:assert/strict';
-import { findUnreachedGoals, type UnreachedGoal } from '../../../../bootstrap/engine/output/run-result.ts';
+import { findUnreachedGoals, type UnreachedGoal } from '../../../../bootstrap/engine/goal.ts';
 import { listGoals } from '../../../../bootstrap/plan.ts';
 import { addApplicationKeys } from '../../../../region/file/application-keys.ts';
 import { addMissingKeys } from '../../../../region/file/safe-defaults.ts';

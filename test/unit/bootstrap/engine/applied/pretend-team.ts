@@ -114,8 +114,8 @@ export class PretendTeam {
   }
 
   private answer(node: string, { argv }: Command): Result {
-    const { serverFiles, secretFiles, monitoringFiles, certificateFiles } = this.context;
-    const file = [...serverFiles, ...secretFiles, ...monitoringFiles, ...(certificateFiles[node] ?? [])].find(
+    const { settingsFile, secretFiles, monitoringFiles, certificateFiles } = this.context;
+    const file = [settingsFile, ...secretFiles, ...monitoringFiles, ...(certificateFiles[node] ?? [])].find(
       ({ path }) => path === argv.at(-1),
     );
     if (argv.includes('server-settings')) return answerCall({ settings: JSON.stringify(workMem) });

@@ -1,12 +1,82 @@
-// The question that the look asks a running PostgreSQL.
+// The question that the look asks a running PostgreSQL, and the facts in its answer.
 import { healthRole } from '../../lib/postgres/server/health-role.ts';
 import { parseServerOptions } from '../../lib/postgres/settings/config-files.ts';
 import { standbyLimitNames } from '../../lib/postgres/settings/standby-limits.ts';
 import { isNoPauseSql } from '../../lib/postgres/summarizer/pause-line.ts';
 import { agentFilePattern } from '../../meta/agent-names.ts';
+import type { InvalidLine } from '../../region/access/access-merge.ts';
 import { listAgentParameters, type RegionSpec } from '../../region/file/schema.ts';
-import { formatLacksRewindGrantsSql, listRoles, publicPasswords, type WantedRole } from '../database/roles.ts';
-import { formatServerUseSql } from './setting-changes/server-use.ts';
+import { listRoles, publicPasswords, formatLacksRewindGrantsSql, type WantedRole } from '../database/roles.ts';
+import { hideQuotedPiece } from './configuration-test.ts';
+import { formatServerUseSql, type ServerUse } from './setting-changes/server-use.ts';
+
+/** The state of PostgreSQL on a node. `unanswering`: the server runs, but does not answer a query. */
+export type ServerFacts =
+  | { readonly state: 'stopped' | 'unanswering' | 'standby' }
+  | {
+      readonly state: 'primary';
+      /**
+       * Password verifiers of the roles that the region file names and that exist on the server, by the name of the
+       * role.
+       */
+      readonly roles: Readonly<Record<string, string>>;
+      /** All roles that log in with a password that is stored as md5. */
+      readonly md5Roles?: readonly string[] | undefined;
+      /** Attributes of the same roles as in `roles`, such as `login`, `connections 10` and `member of pg_monitor`. */
+      readonly attributes: Readonly<Record<string, readonly string[]>>;
+      /** The owner of each database, by the name of the database. */
+      readonly databases: Readonly<Record<string, string>>;
+      /** Encoding and locale of each database, by the name of the database. */
+      readonly locales: Readonly<Record<string, { readonly encoding: string; readonly locale: string }>>;
+    };
+
+/**
+ * A PostgreSQL setting whose new value needs a restart. `now` is the value in effect, and `next` is the value in the
+ * configuration files.
+ */
+export type PendingSetting = {
+  readonly name: string;
+  readonly now: string;
+  readonly next: string;
+  /** The agent has kept a limit at the start, because the WAL that the standby replays needs it. */
+  readonly isKept?: boolean;
+};
+
+/**
+ * A line in PostgreSQL's configuration files: either a line outside cfha.conf, or a line of cfha.conf that PostgreSQL
+ * refuses.
+ */
+export type SettingLine = {
+  readonly file: string;
+  readonly line: number;
+  /** Name of the setting in lower case; empty if PostgreSQL cannot read the line. */
+  readonly name: string;
+  readonly value: string;
+  /** Why PostgreSQL refuses the line; empty if the line is valid. */
+  readonly error: string;
+  /**
+   * Whether PostgreSQL reads the line after cfha.conf (the file with the region's settings), so that the line overrides
+   * that file.
+   */
+  readonly last: boolean;
+};
+
+export type RunningServerFacts = {
+  readonly server: ServerFacts;
+  /** Settings that wait for a restart: the configuration files have a new value that a reload cannot apply. */
+  readonly pendingRestart: readonly PendingSetting[];
+  /** Configuration files that have changed since PostgreSQL loaded them. */
+  readonly unloadedFiles: readonly string[];
+  /**
+   * Configuration lines that cfha has not written, in the order in which PostgreSQL reads them; undefined if PostgreSQL
+   * does not run.
+   */
+  readonly settingLines?: readonly SettingLine[];
+  /** Replication slots, sessions and the like; undefined if PostgreSQL does not run. */
+  readonly replicationUse?: ServerUse;
+  /** Lines of pg_hba.conf that PostgreSQL cannot read. */
+  readonly invalidAccess?: readonly InvalidLine[];
+};
 
 /**
  * Returns the SQL that reads a running server's facts: recovery state, pending settings, files changed since the last
@@ -66,4 +136,43 @@ SELECT json_build_object(
               FROM pg_database),
   'databases', (SELECT json_object_agg(datname, pg_get_userbyid(datdba)) FROM pg_database));
 `;
+}
+
+type RoleFacts = Omit<Extract<ServerFacts, { state: 'primary' }>, 'state'>;
+
+/** The JSON of the query. An aggregate of no rows is null. */
+type ServerAnswer = { readonly [Key in keyof RoleFacts]?: RoleFacts[Key] | null } & {
+  readonly standby?: boolean;
+  readonly pending?: readonly PendingSetting[] | null;
+  readonly unloaded?: readonly string[] | null;
+  readonly lines?: readonly SettingLine[] | null;
+  readonly invalid?: readonly InvalidLine[] | null;
+  readonly use?: ServerUse;
+};
+
+/** `json`: undefined if no server runs, and empty if it has not answered. */
+export function parseServerFacts(json: string | undefined): RunningServerFacts {
+  const nothing = { pendingRestart: [], unloadedFiles: [], invalidAccess: [] };
+  if (json === undefined) return { ...nothing, server: { state: 'stopped' } };
+  if (json === '') return { ...nothing, server: { state: 'unanswering' } };
+  const answer = JSON.parse(json) as ServerAnswer;
+  return {
+    server: answer.standby === true ? { state: 'standby' } : toPrimaryFacts(answer),
+    pendingRestart: answer.pending ?? [],
+    unloadedFiles: answer.unloaded ?? [],
+    ...(answer.lines && { settingLines: answer.lines }),
+    ...(answer.use && { replicationUse: answer.use }),
+    invalidAccess: (answer.invalid ?? []).map(({ line, error }) => ({ line, error: hideQuotedPiece(error) })),
+  };
+}
+
+function toPrimaryFacts({ roles, md5Roles, databases, attributes, locales }: ServerAnswer): ServerFacts {
+  return {
+    state: 'primary',
+    roles: roles ?? {},
+    md5Roles: md5Roles ?? undefined,
+    databases: databases ?? {},
+    attributes: attributes ?? {},
+    locales: locales ?? {},
+  };
 }
