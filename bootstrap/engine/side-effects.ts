@@ -2,8 +2,7 @@
 // prints the progress.
 import type { Hosts } from '../../lib/host/hosts.ts';
 import type { Result } from '../../lib/host/processes/exec.ts';
-import type { Log } from '../../lib/host/log.ts';
-import { hideSecretArguments, maskSecrets } from '../../lib/host/log.ts';
+import { hideSecretArguments, maskSecrets, type Log } from '../../lib/host/log.ts';
 import { listSecrets, type RegionContext } from '../context.ts';
 import { toHostFacts, type HostFacts } from '../look/facts.ts';
 import type { Command } from './goal.ts';

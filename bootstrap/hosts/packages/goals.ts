@@ -1,5 +1,5 @@
 // The first goal: all nodes have the required packages. This goal is checked with survey.ts. The other goals are
-// checked with the look (look/host/), which needs programs from these packages.
+// checked with the look (look/call.ts), which needs programs from these packages.
 import { selectServerVersion } from '../../../region/inventory/node-layout.ts';
 import type { Goal } from '../../engine/goal.ts';
 import {
