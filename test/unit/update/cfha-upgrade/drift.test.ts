@@ -53,7 +53,13 @@ async function upgrade(release: string, name: string) {
 const lastRelease = '22e9933c';
 
 /** The goals whose changes CHANGELOG.md announces for the first `cfha apply`. */
-const announced = ['archive/files', 'cluster/pacemaker-unit', 'nodes/routes', 'postgres/settings'];
+const announced = [
+  'archive/files',
+  'cluster/configured',
+  'cluster/pacemaker-unit',
+  'nodes/routes',
+  'postgres/settings',
+];
 
 describe('after cfha upgrade-cfha, a region of the last release', () => {
   it.each(Object.keys(readBuiltRegions(lastRelease)))('has only the announced drift: %s', async (name) => {
