@@ -1,18 +1,19 @@
 // Implements `cfha backup prove`, the restore proof: restores the newest backup with its WAL into a temporary server,
 // and reads every table. The restored data must contain the newest marker, a row that the primary writes each hour
 // (markers.ts).
+import { relative } from 'node:path';
 import { monotonicMs, timeOfDayMs } from '../lib/host/clock.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { getOwnPid } from '../lib/host/processes/processes.ts';
 import type { Job } from '../lib/jobs/job.ts';
-import { lowerPriority } from '../lib/jobs/programs.ts';
+import { lowerPriority, formatLastOutputLines, locateProgram, tryProgram } from '../lib/jobs/programs.ts';
 import { formatSize } from '../lib/units/size.ts';
 import type { Backup } from '../wal/archive-contents/backups.ts';
 import { findNewestMarker, planMarker } from './markers.ts';
 import { examineDatabases, readAllRows } from './recovery/databases.ts';
-import { findDamagedPages } from './recovery/page-checksums.ts';
 import { locateRestoredData } from './recovery/plan.ts';
 import { recover } from './recovery/recovery.ts';
+import type { RestoredData } from './recovery/server.ts';
 import type { Marker } from './rules/marker.ts';
 import { selectBackup } from './rules/target.ts';
 import { buildScratchPath, openBackupStore, type BackupStore } from './store.ts';
@@ -61,6 +62,30 @@ export async function describeTrialRestore(job: Job): Promise<readonly string[]>
     `restore the backup ${backup.id} (${formatSize(backup.bytes)}) into ${locateWork(job)}`,
     'read all its tables in a temporary server, and remove that directory',
   ];
+}
+
+const maxReportedFiles = 5;
+
+/** A backup may have torn pages of free space maps and visibility maps, which the server resets when it reads them. */
+const isSelfRepairing = (file: string): boolean => /_(fsm|vm)(\.\d+)?$/.test(file);
+
+/**
+ * Compares each page of the stopped copy with its checksum. Reading the tables touches no index, and pg_basebackup
+ * skips a page whose header has a high LSN. Returns a sentence for each damaged file. Says so if pg_checksums cannot
+ * read all pages, as without checksums or with a stray file. /
+ */
+async function findDamagedPages(job: Job, { plan, tablespaces }: RestoredData): Promise<readonly string[]> {
+  const data = locateRestoredData(plan);
+  await tablespaces.keep(); // until now, the links in pg_tblspc lead to the live tablespaces
+  job.progress('reading all pages');
+  const result = await tryProgram(job, [locateProgram(job, 'pg_checksums'), '--check', `--pgdata=${data}`]);
+  if (!result.stdout.includes('Checksum operation completed'))
+    job.progress(`the pages of the indexes were not all tested: ${formatLastOutputLines(result)}`);
+  const failures = [...result.stderr.matchAll(/checksum verification failed in file "(.+?)",/g)];
+  return [...new Set(failures.map(([, file = '']) => relative(data, file)))]
+    .filter((file) => !isSelfRepairing(file))
+    .slice(0, maxReportedFiles)
+    .map((file) => `${file} has a damaged page`);
 }
 
 /**

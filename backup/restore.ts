@@ -1,18 +1,19 @@
 // Implements `cfha backup restore`: restores into a new directory, or into a temporary server that is removed when the
 // command ends.
 import { once } from 'node:events';
+import { basename, dirname, join, resolve } from 'node:path';
 import type { Preview } from '../lib/command/unattended.ts';
-import { isMissing, renameFile } from '../lib/host/files/disk.ts';
+import { isMissing, renameFile, exists, realPath } from '../lib/host/files/disk.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { quoted } from '../lib/host/processes/shell.ts';
-import type { Job } from '../lib/jobs/job.ts';
+import { type Job, describeError } from '../lib/jobs/job.ts';
 import { findLostRelations } from '../lib/jobs/lost-files/relations.ts';
 import { locateProgram } from '../lib/jobs/programs.ts';
 import { listConnectionOptions } from '../lib/jobs/server.ts';
+import { isWithin, readStorage } from '../lib/postgres/data/layout.ts';
 import { formatLsn } from '../lib/postgres/wal/lsn.ts';
 import { formatSize } from '../lib/units/size.ts';
 import { formatEndTime } from './backup-text.ts';
-import { expectSeparateDestination } from './destination.ts';
 import { planRepair } from './integrity/repair.ts';
 import { planMarker } from './markers.ts';
 import { examineDatabases } from './recovery/databases.ts';
@@ -43,6 +44,46 @@ export async function planRestore(job: Job, request: RestoreRequest, into: strin
 }
 
 const locateIncomplete = (into: string): string => `${into}.cfha-incomplete`;
+
+type UsedDirectory = { readonly role: string; readonly path: string };
+
+/**
+ * Throws if `into` is inside the archive or the data of this node's server, also by way of a link. A copy there would
+ * get into each backup and clone, and vanish when those data are replaced.
+ */
+function expectSeparateDestination(job: Job, into: string): void {
+  const { directory, mirror } = job.settings.archive ?? {};
+  const archives = [directory, mirror].flatMap((path) => (path === undefined ? [] : { role: 'the archive', path }));
+  const destination = resolveLinks(resolve(into));
+  const used = [...listServerDirectories(job), ...archives].find(({ path }) => isWithin(destination, realPath(path)));
+  if (used !== undefined)
+    throw new OperationalError(
+      `${into} is inside ${used.role} ${used.path}. Name another directory, such as ${job.home}/restored`,
+    );
+}
+
+/** Resolves the links in the part of a path that exists. */
+const resolveLinks = (path: string): string =>
+  isMissing(path) ? join(resolveLinks(dirname(path)), basename(path)) : realPath(path);
+
+/** Data that are lost or unreadable must not prevent their restore. */
+function listServerDirectories({ settings, progress }: Job): readonly UsedDirectory[] {
+  if (!exists(join(settings.data, 'PG_VERSION'))) return [];
+  const own = { role: 'the data directory', path: settings.data };
+  try {
+    const { data, wal, tablespaces } = readStorage(settings.data);
+    // `restore-region` restores beside the data directory, even if a tablespace's location is a parent of both.
+    const apart = tablespaces.filter(({ location }) => !isWithin(data, realPath(location)));
+    return [
+      own,
+      { role: 'the WAL directory', path: wal.path },
+      ...apart.map(({ location }) => ({ role: 'the tablespace', path: location })),
+    ];
+  } catch (error) {
+    progress(`the tablespaces of ${settings.data} are unknown: ${describeError(error)}`);
+    return [own];
+  }
+}
 
 function expectNewDestination(job: Job, into: string): void {
   const taken = [into, locateIncomplete(into)].find((path) => !isMissing(path));

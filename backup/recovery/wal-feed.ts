@@ -3,12 +3,14 @@
 // which WAL the server has asked for.
 import { join } from 'node:path';
 import { monotonicMs } from '../../lib/host/clock.ts';
+import { copyFile, deleteFile } from '../../lib/host/files/disk.ts';
+import { getOwnIdentity } from '../../lib/host/identity.ts';
 import type { Job } from '../../lib/jobs/job.ts';
 import { runProgram } from '../../lib/jobs/programs.ts';
+import { buildSegmentName } from '../../lib/postgres/wal/timeline-history.ts';
 import { parseWalName } from '../../lib/postgres/wal/wal-names.ts';
 import { findSegmentStart, isInHistory, type ArchivedWal } from '../rules/coverage.ts';
 import { expectReserve, openPipe, removeTree, writePrivateFile } from '../work-directory.ts';
-import { createFormerNames, type FormerNames } from './former-names.ts';
 import { confinedData, locateRestoredData, type RecoveryPlan } from './plan.ts';
 
 const requestMark = 'cfha: the server asks for ';
@@ -40,6 +42,44 @@ type FeedSource = {
   /** The directories into which the server writes. */
   readonly directories: readonly string[];
 };
+
+type FormerNames = {
+  /**
+   * Copies the file of a segment to each of its former names. A link would not do, because the server recycles its
+   * files.
+   */
+  readonly provide: (segment: string, file: string) => void;
+  /** Removes the copies, which no server may archive: they end with the WAL of a later timeline. */
+  readonly discard: () => void;
+};
+
+/**
+ * Gives the first segment of a timeline the names of the timelines that end in that segment. A recovery asks only for
+ * the newest name. But it reads a PREPARE TRANSACTION a second time, from pg_wal, and under the name of the timeline
+ * that it is replaying. Source: PostgreSQL src/backend/access/transam/twophase.c (XlogReadTwoPhaseData) and xlogutils.c
+ * (read_local_xlog_page).
+ */
+function createFormerNames(plan: RecoveryPlan, segmentBytes: number): FormerNames {
+  const directory = join(locateRestoredData(plan), 'pg_wal');
+  const copies = new Set<string>();
+  return {
+    provide: (segment, file) => {
+      const start = findSegmentStart(segment, segmentBytes);
+      for (const { timeline, until } of plan.store.lineage.ancestors) {
+        if (until <= start || until >= start + BigInt(segmentBytes)) continue;
+        const name = buildSegmentName(timeline, start, segmentBytes);
+        copies.add(name);
+        copyFile(file, join(directory, name), getOwnIdentity());
+      }
+    },
+    discard: () => {
+      for (const name of copies) {
+        deleteFile(join(directory, 'archive_status', `${name}.ready`));
+        deleteFile(join(directory, name));
+      }
+    },
+  };
+}
 
 /** Opens the feed for one start of the server. `folder`: a directory that the job and the server share. */
 export async function openWalFeed(job: Job, source: FeedSource, folder: string): Promise<WalFeed> {

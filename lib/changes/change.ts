@@ -7,11 +7,12 @@ import { startLockHolder } from '../host/processes/long-running.ts';
 import { getOwnPid } from '../host/processes/processes.ts';
 import { maskSecretForms } from '../host/secrets/forms.ts';
 import type { CurrentChange, HoldingHosts } from './current.ts';
-import type { ChangeEntry } from './entry.ts';
+import type { ChangeEntry, RecordItem } from './entry.ts';
 import { holderArgv } from './holder.ts';
-import { listChanges } from './record.ts';
+import { createLinks, type Links } from './links.ts';
+import { listChanges, findLastSequence, maxItemBytes, mergeItems } from './record.ts';
 import { findUnfinished } from './unfinished.ts';
-import { createWriter, type ChangeIdentity } from './writer.ts';
+import { workSchema } from './work.ts';
 
 export const thisHost: HoldingHosts = { hold: (_, argv, signal) => startLockHolder(argv, signal) };
 
@@ -27,6 +28,43 @@ export type OpenChange = CurrentChange &
   }>;
 
 const clean = (text: string): string => maskSecretForms(cleanLine(text, 200));
+
+type ChangeIdentity = Pick<ChangeEntry, 'id' | 'command' | 'args' | 'by' | 'from' | 'pid' | 'isExclusive'>;
+
+type Writer = Readonly<{
+  links: Links;
+  listItems: () => readonly RecordItem[];
+  /**
+   * The entry enters the record once it has a summary. Returns the connected nodes that have not confirmed it in time.
+   */
+  write: (news: Partial<ChangeEntry>, waitMs: number) => Promise<readonly string[]>;
+}>;
+
+/** Keeps the entry of one change, and writes it to its nodes, along with all that their copies lack. */
+function createWriter(identity: ChangeIdentity, warn: (text: string) => void): Writer {
+  let content: Partial<ChangeEntry> = {};
+  let revision = 0;
+  const links = createLinks(() => void write({}, 0));
+  const listItems = () => [...links.byNode.values()].flatMap((link) => link.listItems());
+  const buildEntry = (): ChangeEntry => {
+    const writtenMs = [...links.byNode.values()][0]?.readClockMs() ?? timeOfDayMs();
+    const start = { sequence: findLastSequence(listItems()) + 1, beganMs: writtenMs };
+    if (content.summary !== undefined) content = { ...start, ...content };
+    return { ...identity, ...start, ...content, writtenMs, revision: (revision += 1) };
+  };
+  const write: Writer['write'] = async (news, waitMs) => {
+    if (Buffer.byteLength(JSON.stringify(news)) < maxItemBytes / 2) content = { ...content, ...news };
+    else warn('the region file and its differences are too large for the record of changes');
+    if (links.byNode.size === 0) return [];
+    const entry = buildEntry();
+    const items = entry.summary === undefined ? undefined : mergeItems([...listItems(), entry]);
+    const failures = [...links.byNode].map(async ([node, { send, isLost }]) =>
+      (await waitAtMost(waitMs, send(workSchema.parse(entry), items))) === true || isLost() ? [] : [node],
+    );
+    return (await Promise.all(failures)).flat();
+  };
+  return { links, listItems, write };
+}
 
 export function openChange(call: Omit<ChangeIdentity, 'id' | 'pid'>, warn: (text: string) => void): OpenChange {
   const { command, by, isExclusive } = call;

@@ -1,4 +1,5 @@
-// Reads and writes a node's copy of the record. This is shell, because a node may have another build of cfha, or none yet.
+// Reads and writes a node's copy of the record. This is shell, because the holder of a change (holder.ts) writes
+// with it, also on a host that has no cfha yet.
 import { recordFolder } from './marks.ts';
 import { findLastLine, type Hosts } from '../host/hosts.ts';
 import type { Argv } from '../host/processes/exec.ts';

@@ -1,15 +1,55 @@
 // Parses a YAML configuration file, and describes its problems: position, given value, expected value.
+import { isMap, isNode, isScalar, isSeq, type YAMLMap } from 'yaml';
 import type { z } from 'zod';
+import { findClosestWord } from '../host/did-you-mean.ts';
 import { revealHiddenCharacters } from '../host/files/saved-text.ts';
+import { hideSecretsInSetting } from '../host/log.ts';
 import { parseJson } from '../json.ts';
 import { limits } from '../limits.ts';
 import { getOwn } from '../own-property.ts';
-import { describeGivenValue } from './given-value.ts';
 import { convertDocument } from './yaml/conversion.ts';
 import { removeMarkdownFence } from './yaml/pasted-text.ts';
-import { findKeyOffset, findPosition, parseKeyPath, type FilePosition } from './yaml/positions.ts';
-import { YamlRefusal } from './yaml/refusal.ts';
+import { YamlRefusal, type KeyPath } from './yaml/refusal.ts';
 import { parseOnlyDocument } from './yaml/syntax.ts';
+
+type FilePosition = Readonly<{ line: number; column: number }>;
+
+function findPosition(text: string, offset: number): FilePosition {
+  const lines = text.slice(0, offset).split('\n');
+  return { line: lines.length, column: (lines.at(-1) ?? '').length + 1 };
+}
+
+/** Returns the offset of a key in the text. For a missing key, returns the offset of the enclosing key. */
+function findKeyOffset(node: unknown, path: KeyPath): number {
+  const here = isNode(node) ? node.range?.[0] : undefined;
+  return (path.length === 0 ? here : findOffsetWithin(node, path)) ?? here ?? 0;
+}
+
+function findOffsetWithin(node: unknown, path: KeyPath): number | undefined {
+  if (isMap(node)) return findOffsetInMapping(node, path);
+  const item = isSeq(node) ? node.items[Number(path[0])] : undefined;
+  return item === undefined ? undefined : findKeyOffset(item, path.slice(1));
+}
+
+function findOffsetInMapping(node: YAMLMap, path: KeyPath): number | undefined {
+  // A key may contain dots, such as a host name. Such a key then covers several elements of the path.
+  for (let steps = 1; steps <= path.length; steps++) {
+    const name = path.slice(0, steps).join('.');
+    const pair = node.items.find(({ key }) => isScalar(key) && key.source === name);
+    if (pair === undefined) continue;
+    const rest = path.slice(steps);
+    // A problem with a scalar gets the position of the value. A problem with a mapping or list gets the position of its
+    // key.
+    return rest.length === 0 && !isScalar(pair.value) ? findKeyOffset(pair.key, []) : findKeyOffset(pair.value, rest);
+  }
+  return undefined;
+}
+
+/** Splits a path such as `postgres.clients[0]` into its keys and list indexes. */
+function parseKeyPath(text: string): KeyPath {
+  if (text === 'the file') return [];
+  return [...text.matchAll(/\[(\d+)\]|([^.[\]]+)/g)].map(([, index, key]) => key ?? Number(index));
+}
 
 export type Problem = {
   readonly path: string;
@@ -76,6 +116,31 @@ function listInnerIssues(issue: z.core.$ZodIssue): readonly z.core.$ZodIssue[] {
   if (issue.code !== 'invalid_union') return [issue];
   const inner = issue.errors.find((form) => form.some(({ path }) => typeof path[0] === 'string'));
   return inner?.map((one) => ({ ...one, path: [...issue.path, ...one.path] })) ?? [issue];
+}
+
+const maxShownLength = 60;
+
+/** Describes a wrong value for a message, without any password in it. */
+function describeGivenValue(value: unknown, path: readonly PropertyKey[]): string {
+  if (value === undefined) return 'nothing';
+  if (value === null) return 'no value';
+  if (Array.isArray(value)) return `a list of ${value.length}`;
+  if (typeof value === 'object') return 'a mapping';
+  // A file that is a single value may be a password file, named by mistake.
+  if (path.length === 0) return 'a single value';
+  return path.map(String).some(mayHoldSecret) ? '(not shown)' : formatScalar(value, String(path.at(-1)));
+}
+
+/** An administrator may have written the password itself where its source belongs, and may have misspelt the key. */
+function mayHoldSecret(key: string): boolean {
+  return /pass(word|wd|phrase)?$|^pwd?$|secret|token/i.test(key) || findClosestWord(key, ['password']) !== undefined;
+}
+
+function formatScalar(value: unknown, key: string): string {
+  if (typeof value !== 'string') return hideSecretsInSetting(key, String(value));
+  const json = JSON.stringify(hideSecretsInSetting(key, value));
+  const shown = json.length > maxShownLength ? `${json.slice(0, maxShownLength - 3)}...` : json;
+  return value.includes('\n') ? `${shown}, which has a line break` : shown;
 }
 
 function convertIssueToProblems(issue: z.core.$ZodIssue, file: unknown): Problem[] {

@@ -1,12 +1,19 @@
 // Queries Barman, and lists its backups. The commands have their names of Barman 2, such as list-backup, which later
 // versions also accept.
 import { join } from 'node:path';
-import type * as z from 'zod';
+import * as z from 'zod';
 import { isMissing, listDirectory, readText } from '../../../lib/host/files/disk.ts';
+import { lsnSchema } from '../../../wal/archive-contents/backups.ts';
 import { catchToolError, describeFailure, ToolError, type ToolProgram } from '../external/program.ts';
 import type { BackupTablespace } from '../tool.ts';
-import { backupListSchema, backupSchema, parseOutput, type Settings, type StoredBackup } from './formats.ts';
-import { parseInfoFile } from './info-file.ts';
+import {
+  backupListSchema,
+  backupSchema,
+  parseOutput,
+  type Settings,
+  type StoredBackup,
+  timeSchema,
+} from './formats.ts';
 import { addManifestSizes, hasManifest } from './manifest.ts';
 
 export type BarmanProgram = ToolProgram & { readonly server: string };
@@ -76,6 +83,56 @@ export function selectCurrentCluster(backups: readonly StoredBackup[]): readonly
     ({ majorVersion, systemId }) =>
       majorVersion === newest?.majorVersion && (systemId ?? newest.systemId) === (newest.systemId ?? systemId),
   );
+}
+
+const tablespacePattern = /\('([^'\\]*)', (\d+), '([^'\\]*)'\)/g;
+
+/**
+ * A name that Python has escaped is refused, because Barman restores a tablespace without a mapping into its original
+ * location.
+ */
+const tablespacesSchema = z
+  .string()
+  .refine((text) => /^\[[, ]*\]$/.test(text.replaceAll(tablespacePattern, '')))
+  .transform((text) =>
+    [...text.matchAll(tablespacePattern)].map(([, name = '', oid = '', location = '']) => ({ name, oid, location })),
+  );
+
+const infoSchema = z.object({
+  parent_backup_id: z.string().optional(),
+  timeline: z.coerce.number(),
+  begin_xlog: lsnSchema,
+  end_xlog: lsnSchema,
+  end_time: timeSchema,
+  size: z.coerce.number(),
+  cluster_size: z.coerce.number().default(0),
+  tablespaces: tablespacesSchema.default([]),
+  version: z.coerce.number(),
+  systemid: z.string().optional(),
+});
+
+/**
+ * Reads backup.info, because `barman show-backup` also reads the history files of all later timelines, and fails if one
+ * is damaged. The file has lines NAME=VALUE, with values as Python prints them (barman/infofile.py). Returns undefined
+ * unless the text describes a backup.
+ */
+export function parseInfoFile(id: string, text: string): StoredBackup | undefined {
+  const fields = text.matchAll(/^(\w+)=(?!None$)(.*)$/gm).map(([, name = '', value]) => [name, value] as const);
+  const { data: info } = infoSchema.safeParse(Object.fromEntries(fields));
+  if (info === undefined) return undefined;
+  return {
+    id,
+    parent: info.parent_backup_id,
+    basis: info.parent_backup_id,
+    timeline: info.timeline,
+    start: info.begin_xlog,
+    end: info.end_xlog,
+    endedMs: info.end_time + 1,
+    bytes: Math.max(info.size, info.cluster_size),
+    tablespaces: info.tablespaces,
+    majorVersion: Math.floor(info.version / 10_000),
+    systemId: info.systemid,
+  };
 }
 
 /** Only Barman's own failure on a history file is passed over. After any other, `barman recover` may fail too. */

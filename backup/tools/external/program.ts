@@ -1,13 +1,14 @@
 // Runs pgBackRest or Barman. Both tools exit with 0 after a warning, so their warnings are printed for the
 // administrator.
+import { createReadStream } from 'node:fs';
 import { stat, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { OperationalError, type Argv, type Result } from '../../../lib/host/processes/exec.ts';
 import type { Job } from '../../../lib/jobs/job.ts';
 import { formatLastOutputLines, tryProgram } from '../../../lib/jobs/programs.ts';
 import { formatLimit, limits, type Limit } from '../../../lib/limits.ts';
+import { megabyte } from '../../../lib/units/size.ts';
 import { openToRead, withTemporaryDirectory } from '../../work-directory.ts';
-import { forEachLine } from './lines.ts';
 
 /**
  * A tool has failed, or has delivered a damaged file. A check reports this error as damage; a missing or killed program
@@ -80,6 +81,22 @@ export async function openToolFile(path: string): Promise<FileHandle> {
   return openToRead(path);
 }
 
+/** Calls `take` for each line. Returns false, and stops, at a line that is longer than `maxBytes`. */
+async function forEachLine(path: string, maxBytes: number, take: (line: string) => void): Promise<boolean> {
+  let rest = Buffer.alloc(0);
+  for await (const chunk of createReadStream(path, { highWaterMark: megabyte }) as AsyncIterable<Buffer>) {
+    const bytes = Buffer.concat([rest, chunk]);
+    let from = 0;
+    for (let end = bytes.indexOf(10); end >= 0; from = end + 1, end = bytes.indexOf(10, from))
+      take(bytes.toString('utf8', from, end));
+    rest = bytes.subarray(from);
+    if (rest.length > maxBytes) return false;
+  }
+  take(rest.toString());
+  return true;
+}
+
+/** A manifest has a line for each file of the database, and must not fill the node's memory. */
 export async function readManifestLines(path: string, take: (line: string) => void): Promise<void> {
   await requireFile(path, limits.toolManifest);
   if (!(await forEachLine(path, limits.manifestLine.max, take)))

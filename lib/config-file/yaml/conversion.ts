@@ -14,7 +14,7 @@ import {
   type YAMLMap,
   type YAMLSeq,
 } from 'yaml';
-import type * as z from 'zod';
+import * as z from 'zod';
 import { limits } from '../../limits.ts';
 import {
   acceptsValue,
@@ -23,8 +23,8 @@ import {
   listInnerTypes,
   type ExpectedTypes,
 } from '../expected-type.ts';
+import { readingRules } from '../values.ts';
 import { describeExcess, YamlRefusal, type Fault, type KeyPath } from './refusal.ts';
-import { readScalar } from './scalars.ts';
 
 type ContentNode = Exclude<ParsedNode, Alias>;
 type ParsedPair = Pair<ParsedNode, ParsedNode | null>;
@@ -85,6 +85,31 @@ function takeNode(written: ParsedNode, place: Place): ContentNode {
   for (const [count, limit, given] of measures)
     if (count > limit.max) throw new YamlRefusal(describeExcess(given, limit), written.range[0]);
   return node;
+}
+
+/**
+ * Returns the value of a scalar: the text as it was typed, wherever `types` expect a text. `name`: the scalar's key. /
+ * YAML alone would turn `004711` and `2.10` into numbers there.
+ */
+function readScalar({ value, source, type }: Scalar.Parsed, types: ExpectedTypes, name: string): unknown {
+  if (value === null) return null;
+  if (typeof value === 'number' || typeof value === 'boolean') {
+    const isValue = types.some((one) => readingRules.get(one)?.isNumberOrBoolean?.(name, source) === true);
+    return !isValue && isMeantAsText({ value, source }, types) ? source : value;
+  }
+  return type === Scalar.BLOCK_FOLDED || type === Scalar.BLOCK_LITERAL ? readBlock(source, types) : source;
+}
+
+function isMeantAsText({ value, source }: { value: number | boolean; source: string }, types: ExpectedTypes): boolean {
+  if (!types.some((type) => type instanceof z.ZodString || type instanceof z.ZodEnum)) return false;
+  if (acceptsValue(types, value)) return String(value) !== source && acceptsValue(types, source);
+  // A boolean stays wrong: `archive_command: true` hardly means the program that discards all WAL.
+  return typeof value === 'number';
+}
+
+/** A value after `>` or `|` ends with a line break, which is dropped where one line is expected. */
+function readBlock(text: string, types: ExpectedTypes): string {
+  return acceptsValue(types, text) ? text : text.trimEnd();
 }
 
 function convertNode(written: ParsedNode | null, place: Place): unknown {

@@ -3,7 +3,7 @@ import { spawn, type ChildProcess, type ChildProcessByStdio } from 'node:child_p
 import { createReadStream } from 'node:fs';
 import type { Readable, Writable } from 'node:stream';
 import { limits } from '../../limits.ts';
-import { waitAtMost } from '../clock.ts';
+import { waitAtMost, monotonicMs } from '../clock.ts';
 import { encodeLosslessly } from '../files/lossless-text.ts';
 import { cleanOutputEnd } from '../foreign-text.ts';
 import { needsPipes, throughPipesArgv } from '../isolation/confined-output.ts';
@@ -11,8 +11,7 @@ import { startWithoutTerminal } from '../isolation/own-session.ts';
 import { resolveOwnCall } from '../node-calls/own-program.ts';
 import { describeSystemError, getErrorCode } from '../system-error.ts';
 import { describeOutputExcess, programPath, type Command, type Exec, type Result } from './exec.ts';
-import { findProcess, listDescendants, sendSignal } from './processes.ts';
-import { watchProgress } from './progress.ts';
+import { findProcess, listDescendants, sendSignal, listChildren, readTransferredBytes } from './processes.ts';
 import { refuseServerProgramAsRoot } from './server-programs.ts';
 
 export type StreamedCommand = Command &
@@ -53,6 +52,31 @@ export function localExec(command: StreamedCommand): Promise<Result> {
 export function runStreamed(command: StreamedCommand): Promise<Result> {
   refuseServerProgramAsRoot(command);
   return runCommand(command, startWithoutTerminal);
+}
+
+/** Returns a text that changes when a process or one of its descendants reads or writes, starts or ends. */
+function describeActivity(pid: number): string {
+  return [
+    `${pid}:${readTransferredBytes(pid)}`,
+    ...listChildren({ pid }).map((child) => describeActivity(child.pid)),
+  ].join();
+}
+
+/**
+ * Calls `onStall` once, when a process and its descendants have neither read nor written for `stallMs`. Returns a
+ * function that ends the watch. / A time limit would also end a program that only has much to do.
+ */
+function watchProgress(pid: number, stallMs: number, onStall: () => void): () => void {
+  let last = { activity: '', atMs: monotonicMs() };
+  const timer = setInterval(() => {
+    const activity = describeActivity(pid);
+    if (activity !== last.activity) last = { activity, atMs: monotonicMs() };
+    else if (monotonicMs() - last.atMs >= stallMs) {
+      clearInterval(timer);
+      onStall();
+    }
+  }, stallMs / 20);
+  return () => clearInterval(timer);
 }
 
 /**

@@ -1,7 +1,7 @@
 // Tests the storage of this node's server again and again: the data directory, pg_wal and each tablespace.
-import { access, readdir } from 'node:fs/promises';
+import { constants } from 'node:fs';
+import { access, readdir, open } from 'node:fs/promises';
 import { monotonicMs } from '../clock.ts';
-import { flushDirectory } from './directory-flush.ts';
 import { noticeSeconds, type StorageCondition } from './storage-condition.ts';
 import type { WriteCounter } from './write-counter.ts';
 import { ignoreMissing } from '../system-error.ts';
@@ -16,6 +16,26 @@ export type OwnStorage = {
 
 /** The call that has not returned yet. `progressMs`: when the count of its device's `writes` last changed. */
 type Wait = { readonly path: string; readonly startMs: number; progressMs: number; writes: string | undefined };
+
+/**
+ * Changes a directory's access time and flushes it. That needs a journal commit and a flush of the device, or an answer
+ * of the NFS server. The test needs no free space, and leaves no file for a backup to find. Returns the number of the
+ * directory's device. Every call runs in a thread of the pool, so a hang leaves the event loop free. /
+ */
+async function flushDirectory(path: string): Promise<bigint> {
+  const handle = await open(path, constants.O_RDONLY | constants.O_DIRECTORY);
+  try {
+    const { dev, mtime } = await handle.stat({ bigint: true });
+    await handle.utimes(new Date(), mtime);
+    await handle.sync().catch((error: unknown) => {
+      // Some network file systems cannot flush a directory. The file server has confirmed the change of the time.
+      if ((error as NodeJS.ErrnoException).code !== 'EINVAL') throw error;
+    });
+    return dev;
+  } finally {
+    await handle.close();
+  }
+}
 
 export function watchOwnStorage(
   countWrites: WriteCounter,

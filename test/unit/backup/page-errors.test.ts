@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from '@jest/globals';
+import { restoreBackup } from '../../../backup/tools/pgbackrest.ts';
 import type { Pgbackrest } from '../../../backup/tools/pgbackrest/catalog.ts';
-import { restoreBackup } from '../../../backup/tools/pgbackrest/restore.ts';
 import { withTemporaryDirectory } from '../../../backup/work-directory.ts';
 
 const backup = { id: '20260101-010000F', repository: 1, endedMs: 0, timeline: 1, end: 2n, bytes: 8192 };

@@ -1,7 +1,6 @@
 import { expect, it } from '@jest/globals';
-import { selectCurrentCluster } from '../../../backup/tools/barman/catalog.ts';
+import { selectCurrentCluster, parseInfoFile } from '../../../backup/tools/barman/catalog.ts';
 import { backupSchema } from '../../../backup/tools/barman/formats.ts';
-import { parseInfoFile } from '../../../backup/tools/barman/info-file.ts';
 import { parseStanza } from '../../../backup/tools/pgbackrest/info.ts';
 
 /**

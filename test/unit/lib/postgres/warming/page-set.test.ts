@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { createPageSet } from '../../../../../lib/postgres/warming/page-set.ts';
+import { createPageSet } from '../../../../../lib/postgres/warming/warming.ts';
 
 test('pages become ranges of their files, wherever the list is cut', () => {
   const text = '<<6>>\n5,1663,9,0,8\n5,1663,9,0,131073\n5,1663,9,0,7\n5,1663,name,0,1\n5,77,9,2,0\n5,1663,9,0,900\n';

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import { ChannelBindingFilter } from '../../../../../../lib/postgres/client/libpq/sasl-offer.ts';
+import { ChannelBindingFilter } from '../../../../../../lib/postgres/client/libpq/relay.ts';
 
 function message(type: string, number: number, text: string): Buffer {
   const body = Buffer.from(text, 'latin1');
