@@ -68,6 +68,7 @@ const changing = [
   'link',
   'mkdir',
   'mkdtemp',
+  'mkdtempDisposable',
   'open',
   'rename',
   'rm',
@@ -223,7 +224,6 @@ export default tseslint.config(
       'lib/host/files/named-pipe.ts',
       'lib/host/files/bounded-read.ts',
       'lib/host/storage/*.ts',
-      'lib/pacemaker/failure-log.ts',
       'wal/disk.ts',
       // /run and /var/log, which are root's alone; a terminal; a directory for one call of ssh.
       'lib/host/files/file-lock.ts',

@@ -49,7 +49,8 @@ export async function planMarker({ settings }: Job): Promise<readonly string[]> 
 
 /** Waits as long as the archiver works through the segments before this one. */
 async function waitUntilArchived({ settings: { data }, signal }: Job, name: string): Promise<void> {
-  const [folder, own] = [`${data}/pg_wal/archive_status`, `${name}.ready`];
+  const folder = `${data}/pg_wal/archive_status`;
+  const own = `${name}.ready`;
   let last = { waiting: Infinity, atMs: monotonicMs() };
   for (; exists(`${folder}/${own}`); await sleep(200, undefined, { signal })) {
     const waiting = listDirectory(folder).filter((one) => one.endsWith('.ready') && one <= own).length;

@@ -1,9 +1,10 @@
 // Implements `cfha backup restore`: restores into a new directory, or into a temporary server that is removed when the
 // command ends.
 import { once } from 'node:events';
-import { basename, dirname, join, resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import type { Preview } from '../lib/command/unattended.ts';
 import { isMissing, renameFile, exists, realPath } from '../lib/host/files/disk.ts';
+import { resolvePath } from '../lib/host/files/tree.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { quoted } from '../lib/host/processes/shell.ts';
 import { type Job, describeError } from '../lib/jobs/job.ts';
@@ -54,17 +55,13 @@ type UsedDirectory = { readonly role: string; readonly path: string };
 function expectSeparateDestination(job: Job, into: string): void {
   const { directory, mirror } = job.settings.archive ?? {};
   const archives = [directory, mirror].flatMap((path) => (path === undefined ? [] : { role: 'the archive', path }));
-  const destination = resolveLinks(resolve(into));
+  const destination = resolvePath(resolve(into));
   const used = [...listServerDirectories(job), ...archives].find(({ path }) => isWithin(destination, realPath(path)));
   if (used !== undefined)
     throw new OperationalError(
       `${into} is inside ${used.role} ${used.path}. Name another directory, such as ${job.home}/restored`,
     );
 }
-
-/** Resolves the links in the part of a path that exists. */
-const resolveLinks = (path: string): string =>
-  isMissing(path) ? join(resolveLinks(dirname(path)), basename(path)) : realPath(path);
 
 /** Data that are lost or unreadable must not prevent their restore. */
 function listServerDirectories({ settings, progress }: Job): readonly UsedDirectory[] {
@@ -167,7 +164,9 @@ type RestoreResult = {
 };
 
 async function examineRestoredData(job: Job, plan: RecoveryPlan, end: RecoveryEnd): Promise<RestoreResult> {
-  const [{ id }, lsn, at] = [plan.backup, formatLsn(end.lsn), end.lastCommit];
+  const { id } = plan.backup;
+  const lsn = formatLsn(end.lsn);
+  const at = end.lastCommit;
   job.progress('opening each database');
   const { read, problems } = await examineDatabases(job, locateRestoredData(plan), findLostRelations);
   const lost = end.lost.map((what) => `${what} was being dropped at that point. Name an earlier one with --to`);

@@ -67,7 +67,8 @@ export async function describeBackup(
  */
 export async function addBackup(job: Job, request: BackupRequest): Promise<void> {
   const { store, order } = await prepareBackup(job, request);
-  const [{ tool, backups, lineage }, { doubt }] = [store, order];
+  const { tool, backups, lineage } = store;
+  const { doubt } = order;
   await holdIntactBackup(job, store);
   if (doubt === undefined && tool.retention.applies === 'before backup') await expireBackups(job, store);
   const parent = order.parent && (await verifyParent(job, store, order.parent));
@@ -101,7 +102,8 @@ async function findLoss(job: Job): Promise<Pick<BackupOrder, 'loss' | 'doubt'>> 
   }));
   job.signal.throwIfAborted();
   for (const one of barred) job.progress(`could not look for lost files in ${one}`);
-  const [loss, failure] = [losses[0], failures[0]];
+  const loss = losses[0];
+  const failure = failures[0];
   if (loss !== undefined) return { loss, doubt: `this server has lost data (${loss})` };
   return { loss, doubt: failure && `the search for lost files has failed (${failure})` };
 }

@@ -37,7 +37,8 @@ async function expectSameHistoryAsServer(
 ): Promise<void> {
   const own = readLocalHistory(data, timeline);
   if (archive?.mirror === undefined || own === undefined) return;
-  const [name, archived] = [buildHistoryFileName(timeline), await readArchivedHistory(tool, timeline)];
+  const name = buildHistoryFileName(timeline);
+  const archived = await readArchivedHistory(tool, timeline);
   if (archived.state === 'valid' && archived.text !== own.text)
     throw new OperationalError(
       `the archived ${name} differs from this server’s, so a restore would have another server’s rows. Run cfha sites prune on the standby, then update or unmount ${archive.mirror}`,

@@ -4,6 +4,7 @@ import { mkdirSync, statfsSync, statSync } from 'node:fs';
 import { mkdir, mkdtemp, open, rm, writeFile, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { replaceFile } from '../lib/host/files/disk.ts';
+import { readFreeBytes } from '../lib/host/files/tree.ts';
 import { getOwnIdentity } from '../lib/host/identity.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { formatSize } from '../lib/units/size.ts';
@@ -60,11 +61,6 @@ const reserveBytes = 2 * 1024 ** 3;
 
 /** A copy that is about to be written. Negative `bytes` take a part off another entry. */
 export type SpaceNeed = { readonly directory: string; readonly bytes: number };
-
-function readFreeBytes(directory: string): number {
-  const { bavail, bsize } = statfsSync(directory);
-  return bavail * bsize;
-}
 
 /**
  * Throws unless each file system has free space for 120 % of its copies plus `reserveBytes`. A full disk would stop the

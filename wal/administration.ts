@@ -1,7 +1,7 @@
 // Runs the commands cfha wal prune, cfha wal status and cfha wal init.
-import { statfsSync } from 'node:fs';
 import { performUnattended, type UnattendedChange } from '../lib/command/unattended.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
+import { readFreeBytes } from '../lib/host/files/tree.ts';
 import { becomeUser, findUser } from '../lib/host/identity.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import { readVersionRefusal } from '../lib/postgres/known-version.ts';
@@ -98,12 +98,11 @@ export function walStatusCommand(options: ReportOptions, output: Output): Promis
     const { systemId } = readArchiveMark(nodeFileSystem, directory);
     const answer = await queryServerWalState(settings);
     const listing = listArchive(directory);
-    const { bavail, bsize } = statfsSync(directory);
     const status = buildWalStatus({
       directory,
       listing,
       segmentBytes: findSegmentBytes(directory, listing),
-      freeBytes: bavail * bsize,
+      freeBytes: readFreeBytes(directory),
       catalog: readBackupCatalog(directory),
       history: readArchivedHistory(
         nodeFileSystem,

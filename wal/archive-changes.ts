@@ -4,13 +4,13 @@ import { mkdirSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { timeOfDayMs } from '../lib/host/clock.ts';
+import { removeFile } from '../lib/host/files/tree.ts';
 import { nodeFileSystem, syncDirectory, unfinishedSuffix, replaceTextFile } from './disk.ts';
 import { readArchivedHistory } from './archive-contents/lineage.ts';
 import { listArchive, type WalFile } from './archive-contents/listing.ts';
 import { readArchiveMark, readSystemIdentifier, writeArchiveMark, type ArchiveMark } from './archive-contents/mark.ts';
 import type { ServerWalState } from './required-wal.ts';
 import { readStandbyNotes, removeNoteFile, writeNoteFile } from './archive-contents/standby-notes.ts';
-import { getErrorCode } from '../lib/host/system-error.ts';
 import { ExpectedError, MissingMarkError } from './outcome.ts';
 import {
   formatWalPosition,
@@ -88,7 +88,7 @@ export function readEarlierClockMs(directory: string): number {
   try {
     return Math.min(statSync(probe).mtimeMs, timeOfDayMs());
   } finally {
-    removeIfPresent(probe);
+    removeFile(probe);
   }
 }
 
@@ -98,17 +98,9 @@ export function readEarlierClockMs(directory: string): number {
  * node was a standby.
  */
 export function removeArchivedFiles(directory: string, files: readonly WalFile[], parts: readonly string[]): void {
-  for (const name of [...parts, ...files.map((file) => file.name)]) removeIfPresent(join(directory, name));
+  for (const name of [...parts, ...files.map((file) => file.name)]) removeFile(join(directory, name));
   removeNoteFile(directory, nodeName);
   syncDirectory(nodeFileSystem, directory);
-}
-
-function removeIfPresent(path: string): void {
-  try {
-    nodeFileSystem.unlinkSync(path);
-  } catch (error) {
-    if (getErrorCode(error) !== 'ENOENT') throw error; // another cfha wal prune has removed the file
-  }
 }
 
 /**

@@ -2,7 +2,7 @@
 // call fail.
 import fs from 'node:fs';
 import { cleanLine } from '../lib/host/foreign-text.ts';
-import { getErrorCode } from '../lib/host/system-error.ts';
+import { getErrorCode, unlessErrorIn } from '../lib/host/system-error.ts';
 import { formatLimit, limits, type Limit } from '../lib/limits.ts';
 import { ExpectedError, formatError } from './outcome.ts';
 
@@ -166,11 +166,7 @@ export function syncFile(disk: FileSystem, path: string, directory: string): voi
  * are ignored, as in PostgreSQL (fsync_fname).
  */
 export function syncDirectory(disk: FileSystem, directory: string): void {
-  try {
-    withOpenFile(disk, [directory], (handle) => disk.fsyncSync(handle));
-  } catch (error) {
-    if (getErrorCode(error) !== 'EINVAL' && getErrorCode(error) !== 'EBADF') throw error;
-  }
+  unlessErrorIn(['EINVAL', 'EBADF'], () => withOpenFile(disk, [directory], (handle) => disk.fsyncSync(handle)));
 }
 
 /** Replaces a small text file atomically. */

@@ -62,10 +62,12 @@ function restoreUnlessAbandoned(request: MirrorRequest, disk: FileSystem): WalOu
  * primary wrote after the timelines had forked. Throws for WAL of another database cluster.
  */
 function isAbandonedSegment({ name, directory, data }: MirrorRequest, disk: FileSystem): boolean {
-  const [wal, file] = [parseWalName(name), join(directory, name)];
+  const wal = parseWalName(name);
+  const file = join(directory, name);
   if (data === undefined || wal?.kind !== 'segment' || !disk.existsSync(file)) return false;
   const { segmentBytes } = readVerifiedHeader(disk, file, readSystemIdentifier(disk, data));
-  const [own, archived] = [readServerHistory(disk, data), readHistory(disk, directory, wal.timeline)];
+  const own = readServerHistory(disk, data);
+  const archived = readHistory(disk, directory, wal.timeline);
   return !isOwnSegment(own, name, segmentBytes) || !isOwnTimeline(own, archived ?? own);
 }
 

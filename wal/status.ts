@@ -104,7 +104,8 @@ export function buildWalStatus(seen: StatusFacts): WalStatus {
 }
 
 function describeRange(segments: readonly WalFile[]): Pick<WalStatus, 'oldest' | 'newest'> {
-  const [oldest, newest] = [segments[0], segments.at(-1)];
+  const oldest = segments[0];
+  const newest = segments.at(-1);
   return { oldest: oldest && toFileNameAndTime(oldest), newest: newest && toFileNameAndTime(newest) };
 }
 

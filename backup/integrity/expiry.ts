@@ -65,7 +65,8 @@ async function findRemainingDamage(
   store: BackupStore,
   remaining: readonly StoreBackup[],
 ): Promise<string | undefined> {
-  const [[oldest, second], newest] = [remaining, remaining.at(-1)];
+  const [oldest, second] = remaining;
+  const newest = remaining.at(-1);
   if (oldest === undefined || newest === undefined) return 'none would remain that leads to the current timeline';
   const ranges = isLargeStore(remaining)
     ? [{ from: oldest, until: second?.end }, { from: newest }]

@@ -31,7 +31,8 @@ export type DatabaseReader = (session: Session, job: Job) => Promise<readonly st
 
 /** Reads each database, also templates and closed ones. */
 export async function examineDatabases(job: Job, data: string, reader: DatabaseReader): Promise<Examination> {
-  const [read, problems]: [string[], string[]] = [[], []];
+  const read: string[] = [];
+  const problems: string[] = [];
   for (const database of await listDatabaseStates(data)) {
     const { name } = database;
     if (database.isDropped) job.progress(`the database ${name} was not read: DROP DATABASE has made it invalid`);
@@ -62,7 +63,8 @@ async function examineDatabase(
   // A client can ask only for a name in UTF-8. So the database gets another name for a while, and the session remembers
   // the real one.
   return withSession({ data }, async ({ query }) => {
-    const [oid, name] = [database.oid, `cfha_reading_${database.oid}`];
+    const oid = database.oid;
+    const name = `cfha_reading_${database.oid}`;
     await query(`select set_config('cfha.name', datname, false) is null from pg_database where oid = $1`, [oid]);
     await query('update pg_database set datname = $2 where oid = $1', [oid, name]);
     return readDatabase(job, { data, database: { ...database, name } }, reader).finally(() =>
@@ -83,14 +85,12 @@ async function readDatabase(
   // SQL_ASCII: the server converts no text, so no name fails in a database of another encoding.
   const options = {
     data,
+    signal: job.signal,
     database: name,
     timeoutMs: maxProgramHours * 3_600_000,
     settings: { client_encoding: 'SQL_ASCII', session_preload_libraries: '' },
   };
-  return withSession(options, (session) => {
-    job.signal.addEventListener('abort', session.destroy);
-    return reader(session, job).finally(() => job.signal.removeEventListener('abort', session.destroy));
-  }).finally(() => allowConnections(false));
+  return withSession(options, (session) => reader(session, job)).finally(() => allowConnections(false));
 }
 
 // One transaction for each table needs few locks. Names stay in the server, because they may not be UTF-8.

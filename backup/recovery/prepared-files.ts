@@ -12,7 +12,8 @@ import { locateRestoredData, type RecoveryPlan } from './plan.ts';
 
 /** The backup's checkpoint may be only in the archive, and its record may end in the next segment. */
 export async function tidyPreparedFiles(job: Job, plan: RecoveryPlan, segmentBytes: number): Promise<void> {
-  const [data, { tool, lineage }] = [locateRestoredData(plan), plan.store];
+  const data = locateRestoredData(plan);
+  const { tool, lineage } = plan.store;
   if (listDirectory(join(data, 'pg_twophase')).length === 0) return;
   const { checkpoint } = parseLabel(readText(join(data, 'backup_label')) ?? '');
   const locate = (name: string): string => join(data, 'pg_wal', name);

@@ -85,7 +85,8 @@ export async function recover<T, U>(job: Job, plan: RecoveryPlan, use: RecoveryU
 
 async function copyBackup(job: Job, plan: RecoveryPlan, tablespaces: PrivateTablespaces): Promise<CopiedBackup> {
   const { store, backup } = plan;
-  const [data, { tool, lineage }] = [locateRestoredData(plan), store];
+  const data = locateRestoredData(plan);
+  const { tool, lineage } = store;
   const places = new Map<string, string>();
   const needs = [{ directory: plan.work, bytes: backup.bytes }];
   for (const { location, bytes = 0 } of await tool.listTablespaces(backup)) {
@@ -106,7 +107,8 @@ async function copyBackup(job: Job, plan: RecoveryPlan, tablespaces: PrivateTabl
   deleteFile(join(data, 'standby.signal'));
   writePrivateFile(join(data, 'recovery.signal'), '');
   await provideHistories(job, plan);
-  const [control, names] = [await readRestoredControl(job, plan), await tool.listWal()];
+  const control = await readRestoredControl(job, plan);
+  const names = await tool.listWal();
   if (control.code !== 0 || readFileText(join(data, 'PG_VERSION')) === undefined)
     throw new OperationalError(`the backup ${backup.id} is no data directory: ${control.stderr.trim()}`);
   createVersionDirectories(data, control, tablespaces.listDirectories());
@@ -130,7 +132,8 @@ async function copyBackup(job: Job, plan: RecoveryPlan, tablespaces: PrivateTabl
  * backup, or else from the WAL. PostgreSQL needs a file for its target timeline, but accepts an empty one.
  */
 async function provideHistories(job: Job, plan: RecoveryPlan): Promise<void> {
-  const [data, { tool, lineage }] = [locateRestoredData(plan), plan.store];
+  const data = locateRestoredData(plan);
+  const { tool, lineage } = plan.store;
   for (const { timeline } of [...lineage.ancestors, lineage]) {
     if (timeline < Math.max(2, plan.backup.timeline)) continue;
     const archived = await readArchivedHistory(tool, timeline, lineage);
@@ -174,7 +177,8 @@ async function proveRecoveryEnd(
   const { target, marker } = copy.plan;
   const data = locateRestoredData(copy.plan);
   const row = requireRow((await queryServer(data, recoveryEndSql))[0]);
-  const [lsn, lastCommit] = [readLsn(row, 'lsn'), readText(row, 'at')];
+  const lsn = readLsn(row, 'lsn');
+  const lastCommit = readText(row, 'at');
   if (target.kind === 'latest') expectAllWalRead(copy, lsn);
   if (first !== undefined && first.lastCommit !== lastCommit)
     throw new OperationalError(`the second recovery lacks the commit of ${first.lastCommit}. Name an LSN with --to`);

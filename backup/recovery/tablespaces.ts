@@ -12,7 +12,8 @@ import { isFreeLocation } from '../../node/data/free-location.ts';
 import { locateRestoredData, type RecoveryPlan } from './plan.ts';
 
 /** The name of a staged tablespace within its location: while the restore runs, and afterwards. */
-const [unfinishedName, stagedName] = ['cfha-unfinished', 'cfha-next'];
+const unfinishedName = 'cfha-unfinished';
+const stagedName = 'cfha-next';
 /** The directory within a restored data directory that holds its tablespaces, unless they are staged. */
 const keptName = 'cfha_tablespaces';
 
@@ -118,7 +119,8 @@ function mountTablespace(directories: ReadonlyMap<string, string>, own: MovedDir
   const outer = [...directories].filter(([location]) => own.target.startsWith(`${location}/`));
   const [location, directory] = outer.toSorted(([a], [b]) => a.length - b.length).at(-1) ?? [];
   if (location === undefined || directory === undefined) return own;
-  const [link, target] = [join(directory, relative(location, own.target)), `/cfha-tablespaces/${n}`];
+  const link = join(directory, relative(location, own.target));
+  const target = `/cfha-tablespaces/${n}`;
   makePrivateDirectory(dirname(link));
   replaceWithSymlink(link, target);
   return { source: own.source, target };

@@ -124,7 +124,8 @@ export async function openWalFeed(job: Job, source: FeedSource, folder: string):
 /** Puts a file at the place where restore_command takes it. Returns false if there is no such file. */
 async function deliver(name: string, source: FeedSource, formerNames: FormerNames): Promise<boolean> {
   const { lineage } = source.plan.store;
-  const [wal, path] = [parseWalName(name), join(locateRestoredData(source.plan), deliveredName)];
+  const wal = parseWalName(name);
+  const path = join(locateRestoredData(source.plan), deliveredName);
   await removeTree(path);
   if (wal?.kind === 'segment') {
     const isDelivered = await deliverSegment({ ...wal, name, path }, source);

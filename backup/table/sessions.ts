@@ -1,4 +1,5 @@
 // Opens the sessions between which a table is copied.
+import { addAbortListener } from 'node:events';
 import { describeError, type Job } from '../../lib/jobs/job.ts';
 import { maxProgramHours, queryServer, withSession } from '../../lib/jobs/server.ts';
 import { limits } from '../../lib/limits.ts';
@@ -50,15 +51,15 @@ export function withCopySession<T>(
   place: { readonly data: string; readonly database: string },
   work: (session: Session) => Promise<T>,
 ): Promise<T> {
-  const [timeoutMs, maxBytes] = [maxProgramHours * 3_600_000, limits.restoredDefinitions.max];
+  const timeoutMs = maxProgramHours * 3_600_000;
+  const maxBytes = limits.restoredDefinitions.max;
   return withSession({ ...place, application, settings, timeoutMs, maxBytes }, async (session) => {
     const pid = readCount(await queryRow(session, watchClientSql), 'pid');
     signal.throwIfAborted();
-    signal.addEventListener('abort', session.destroy);
+    using _ = addAbortListener(signal, session.destroy);
     try {
       return await work(session);
     } finally {
-      signal.removeEventListener('abort', session.destroy);
       if (signal.aborted)
         await queryServer(place.data, terminateSql, [pid, application]).catch((error: unknown) =>
           progress(`the server’s process ${pid} may still run: ${describeError(error)}`),

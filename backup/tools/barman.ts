@@ -63,13 +63,16 @@ const maxIdleRounds = 30;
 
 /** `barman cron` may hold the lock for moving WAL. So the wait lasts as long as `incoming` changes. */
 async function waitForWal({ signal }: Job, barman: Barman): Promise<void> {
-  for (let [idleRounds, oldest] = [0, '']; ; await sleep(2000, undefined, { signal })) {
+  let idleRounds = 0;
+  let oldest = '';
+  for (; ; await sleep(2000, undefined, { signal })) {
     await moveWal(barman);
     for (const id of await listWaiting(barman)) await barman.run('check-backup', barman.server, id);
     const waiting = await listWaiting(barman);
     if (waiting.length === 0) return;
     const [first = ''] = listDirectory(barman.settings.incoming_wals_directory).toSorted();
-    [idleRounds, oldest] = first > oldest ? [0, first] : [idleRounds + 1, oldest];
+    idleRounds = first > oldest ? 0 : idleRounds + 1;
+    if (first > oldest) oldest = first;
     if (idleRounds === maxIdleRounds)
       throw new OperationalError(
         `Barman has not received the WAL of the backup ${waiting.join(', ')}. archive_command must copy WAL into ${barman.settings.incoming_wals_directory}`,

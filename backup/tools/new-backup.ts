@@ -64,7 +64,8 @@ function querySource({ settings: { data } }: Job, archive: string, loss: string 
 }
 
 function readTablespace(row: Row): ServerRecord['tablespaces'][number] {
-  const [oid, location] = [readText(row, 'oid'), readText(row, 'location')];
+  const oid = readText(row, 'oid');
+  const location = readText(row, 'location');
   if (!location.startsWith('/'))
     throw new OperationalError(
       `the link pg_tblspc/${oid} leads to the relative path ${location}, which pg_basebackup cannot copy. Make that link absolute`,

@@ -40,7 +40,8 @@ export const hasOwnSegment = (archive: string, backup: Backup, name: string): bo
 
 /** Reads the WAL of a verified backup twice: its own copies, and those that a restore_command gets from the archive. */
 export async function findOwnWalObstacle(job: Job, archive: string, backup: Backup): Promise<string | undefined> {
-  const [own, { timeline, end }] = [locateOwnWal(archive, backup), backup];
+  const own = locateOwnWal(archive, backup);
+  const { timeline, end } = backup;
   const segments = listDirectory(own)
     .filter((name) => isSegmentName(name) && parseWalName(name)?.timeline === timeline)
     .sort();

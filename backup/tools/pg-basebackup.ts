@@ -146,7 +146,8 @@ function checkCatalog(archive: string): readonly string[] {
 
 /** Returns a sentence if a backup is damaged. backup.json has no checksum, so it is compared with the manifest. */
 async function readBackup(job: Job, archive: string, backup: Backup): Promise<string | undefined> {
-  const [folder, data] = [join(buildBackupsPath(archive), backup.id), buildBackupDataPath(archive, backup.id)];
+  const folder = join(buildBackupsPath(archive), backup.id);
+  const data = buildBackupDataPath(archive, backup.id);
   const result = await tryProgram(job, verifyArgv(job, data));
   if (result.code !== 0) return `${folder} is damaged: ${formatLastOutputLines(result)}`;
   const { timeline, end } = readBackupEnd(data);

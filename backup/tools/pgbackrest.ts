@@ -148,7 +148,8 @@ export function openPgbackrest(job: Job, stanza: string): BackupTool {
       (await refreshCatalog()).backups.filter(({ id }, n, all) => all.findIndex((one) => one.id === id) === n),
     worksOnStandby: () => Promise.resolve(knowsOtherHosts(job)),
     canBuildOn: async ({ id }) => {
-      const [{ backups }, key] = [await getCatalog(), await getWrittenRepository()];
+      const { backups } = await getCatalog();
+      const key = await getWrittenRepository();
       // pgBackRest bases a differential backup on the last full backup of the same repository.
       return backups.findLast((one) => one.repository === key && one.parent === undefined)?.id === id;
     },

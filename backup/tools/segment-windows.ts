@@ -41,7 +41,8 @@ const pageBytes = 8192;
  * No checksum covers the timeline in the header of a page. pg_waldump notices a higher one only at the following page.
  */
 function hasPageOfLaterTimeline({ name, path }: SegmentFile, segmentBytes: number): boolean {
-  const [header, start] = [Buffer.alloc(16), findSegmentStart(name, segmentBytes)];
+  const header = Buffer.alloc(16);
+  const start = findSegmentStart(name, segmentBytes);
   return withRegularFile(path, (file) => {
     for (let at = 0; at < segmentBytes; at += pageBytes) {
       readSync(file, header, { position: at });
@@ -92,7 +93,8 @@ export async function findReplayObstacle(
   runs: readonly SegmentRun[],
   source: SegmentSource,
 ): Promise<string | undefined> {
-  const [first, last] = [runs[0], runs.at(-1)];
+  const first = runs[0];
+  const last = runs.at(-1);
   if (first === undefined || last === undefined) return undefined;
   const whole = { ...last, from: first.from, names: runs.flatMap(({ names }) => names) };
   const found = await catchToolError(
@@ -118,7 +120,8 @@ async function readWindows(job: Job, whole: SegmentRun, reading: Reading): Promi
     const added = waiting.splice(0, Math.ceil(windowBytes / segmentBytes));
     for (const name of added)
       await provideSegment({ name, path: locate(name), isLast: name === whole.names.at(-1) }, reading);
-    const [names, [next]] = [[...window.names, ...added], waiting];
+    const names = [...window.names, ...added];
+    const [next] = waiting;
     window = { ...window, names };
     if (next === undefined) return findRecordObstacle(job, window, reading);
     const overlap = names

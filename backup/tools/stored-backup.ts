@@ -99,7 +99,8 @@ export async function copyStoredBackup(job: Job, archive: string, { backup, into
     await runProgram(job, [locateProgram(job, 'pg_combinebackup'), '--no-sync', `--output=${into}`, ...chain]);
   }
   for (const tablespace of tablespaces) {
-    const [link, directory] = [join(into, 'pg_tblspc', tablespace.oid), place(tablespace)];
+    const link = join(into, 'pg_tblspc', tablespace.oid);
+    const directory = place(tablespace);
     if (backup.parent === undefined) await copyInto(job, directory, listPaths(join(data, 'pg_tblspc', tablespace.oid)));
     else if (!isMissing(link))
       await runProgram(job, ['mv', `--target-directory=${directory}`, '--', ...listPaths(link)]);

@@ -14,7 +14,7 @@ export const removedLinePrefix = '# cfha remove: ';
  * the time limit, that user could make bootstrap wait forever by stopping the process.
  */
 export function buildSettingsEdit<Request>(
-  call: NodeCall<Request, null>,
+  call: NodeCall<Request, unknown>,
   request: NoInfer<Request>,
   user = serviceUser,
 ): Readonly<{ run: Argv; input: string }> {

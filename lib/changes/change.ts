@@ -50,7 +50,8 @@ function createWriter(identity: ChangeIdentity, warn: (text: string) => void): W
     const writtenMs = [...links.byNode.values()][0]?.readClockMs() ?? timeOfDayMs();
     const start = { sequence: findLastSequence(listItems()) + 1, beganMs: writtenMs };
     if (content.summary !== undefined) content = { ...start, ...content };
-    return { ...identity, ...start, ...content, writtenMs, revision: (revision += 1) };
+    revision += 1;
+    return { ...identity, ...start, ...content, writtenMs, revision };
   };
   const write: Writer['write'] = async (news, waitMs) => {
     if (Buffer.byteLength(JSON.stringify(news)) < maxItemBytes / 2) content = { ...content, ...news };
@@ -68,14 +69,17 @@ function createWriter(identity: ChangeIdentity, warn: (text: string) => void): W
 
 export function openChange(call: Omit<ChangeIdentity, 'id' | 'pid'>, warn: (text: string) => void): OpenChange {
   const { command, by, isExclusive } = call;
-  const [id, pid] = [randomBytes(6).toString('hex'), getOwnPid()];
+  const id = randomBytes(6).toString('hex');
+  const pid = getOwnPid();
   const { links, listItems, write } = createWriter({ ...call, id, pid }, warn);
   const holder = `${command} by ${by}, process ${pid}, since ${new Date(timeOfDayMs()).toISOString()}`;
-  const [waitMs, lastWaitMs] = isExclusive ? [10_000, 10_000] : [1000, 3000];
+  const waitMs = isExclusive ? 10_000 : 1000;
+  const lastWaitMs = isExclusive ? 10_000 : 3000;
   const closers: (() => Promise<void>)[] = [];
   let summary: string | undefined;
   const add = async (news: Partial<ChangeEntry>): Promise<void> => {
-    await write({ summary: (summary ??= ''), ...news }, waitMs);
+    summary ??= '';
+    await write({ summary, ...news }, waitMs);
   };
   const end: OpenChange['end'] = async (outcome) => {
     if (isExclusive && outcome === 'done' && findUnfinished(listChanges(listItems()), timeOfDayMs()) !== undefined)
@@ -97,7 +101,10 @@ export function openChange(call: Omit<ChangeIdentity, 'id' | 'pid'>, warn: (text
       await waitAtMost(waitMs, Promise.all(names.map((name) => links.add(hosts, [name], argv))));
     },
     closeAtEnd: (close) => void closers.push(close),
-    begin: (text) => add({ summary: (summary = (summary ?? '') || clean(text)) }),
+    begin: (text) => {
+      if (summary === undefined || summary === '') summary = clean(text);
+      return add({});
+    },
     step: (step) => void add({ step: { ...step, says: clean(step.says) } }),
     describe: add,
     end,

@@ -44,12 +44,14 @@ async function openLink(
   const replaceHolder = async (): Promise<void> => {
     const next = await hold();
     if ('refused' in next) return;
-    [holder, { items }] = [next, parseGreeting(next.readOutput())];
+    holder = next;
+    items = parseGreeting(next.readOutput()).items;
     onReturn();
   };
   const revive = async (): Promise<void> => {
-    if (holder === undefined && !signal.aborted)
-      await (attempt ??= replaceHolder().finally(() => (attempt = undefined)));
+    if (holder !== undefined || signal.aborted) return;
+    attempt ??= replaceHolder().finally(() => (attempt = undefined));
+    await attempt;
   };
   const keep = async (): Promise<void> => {
     while (!signal.aborted) {
@@ -61,8 +63,10 @@ async function openLink(
   };
   void keep();
   const send: Link['send'] = async (work, wanted = items) => {
-    const [present, n] = [holder, (requests += 1)];
+    const present = holder;
     if (present === undefined) return false;
+    requests += 1;
+    const n = requests;
     present.write([`show - ${JSON.stringify(work)}`, ...listStoreLines(items, wanted), `confirm ${n}`].join('\n'));
     items = wanted;
     return (await present.waitForLine(`confirmed ${n}`)) && !/^unwritten$/m.test(present.readOutput());

@@ -34,7 +34,8 @@ store() {
  * dropped.
  */
 export function listStoreLines(present: readonly RecordItem[], wanted: readonly RecordItem[]): readonly string[] {
-  const [had, kept] = [new Set(present.map(nameItem)), new Set(wanted.map(nameItem))];
+  const had = new Set(present.map(nameItem));
+  const kept = new Set(wanted.map(nameItem));
   return [
     ...wanted
       .filter((item) => !had.has(nameItem(item)))

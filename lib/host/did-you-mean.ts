@@ -29,7 +29,8 @@ function calculateEditDistance(a: string, b: string): number {
 }
 
 function calculateNextRow(rows: readonly DistanceRow[], i: number, { a, b }: { a: string; b: string }): DistanceRow {
-  const [last = [], beforeLast = []] = [rows.at(-1), rows.at(-2)];
+  const last = rows.at(-1) ?? [];
+  const beforeLast = rows.at(-2) ?? [];
   const at = (row: DistanceRow, column: number): number => row[column] ?? Infinity;
   const row = [i];
   for (let j = 1; j <= b.length; j++) {

@@ -9,7 +9,8 @@ export function findPasswdEntry(text: string, name: string): User | undefined {
     .split('\n')
     .map((line) => line.split(':'))
     .find((line) => line[0] === name && line.length >= 7);
-  const [uid, gid] = [Number(fields?.[2]), Number(fields?.[3])];
+  const uid = Number(fields?.[2]);
+  const gid = Number(fields?.[3]);
   return fields === undefined || !Number.isInteger(uid) || !Number.isInteger(gid)
     ? undefined
     : { name, uid, gid, home: fields[5] ?? '/' };

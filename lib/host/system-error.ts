@@ -81,8 +81,21 @@ export function withErrorPath<T>(path: string, work: () => T): T {
   }
 }
 
+/** The codes of a path that does not exist. */
+export const missingPathCodes = ['ENOENT', 'ENOTDIR'];
+
+/** Returns undefined if `work` fails with one of these codes, and throws any other error again. */
+export function unlessErrorIn<T>(codes: readonly string[], work: () => T): T | undefined {
+  try {
+    return work();
+  } catch (error) {
+    if (!codes.includes(getErrorCode(error) ?? '')) throw error;
+    return undefined;
+  }
+}
+
 /** For `catch`: turns a missing file into undefined, and throws any other error again. */
 export function ignoreMissing(error: unknown): undefined {
-  if (!['ENOENT', 'ENOTDIR'].includes(getErrorCode(error) ?? '')) throw error;
+  if (!missingPathCodes.includes(getErrorCode(error) ?? '')) throw error;
   return undefined;
 }

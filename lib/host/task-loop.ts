@@ -1,4 +1,5 @@
 // Repeats the periodic task of a long-running cfha process.
+import { addAbortListener } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatErrorMessage } from './system-error.ts';
 
@@ -7,7 +8,10 @@ export type Alarm = Readonly<{ ring: () => void; arm: () => AbortSignal }>;
 
 export function createAlarm(): Alarm {
   let controller = new AbortController();
-  const arm = (): AbortSignal => (controller.signal.aborted ? (controller = new AbortController()) : controller).signal;
+  const arm = (): AbortSignal => {
+    if (controller.signal.aborted) controller = new AbortController();
+    return controller.signal;
+  };
   return { ring: () => controller.abort(), arm };
 }
 
@@ -23,16 +27,16 @@ export async function repeatTask(
   selectPauseMs: () => number,
   { log, signal, alarm = createAlarm() }: LoopContext,
 ): Promise<void> {
-  signal.addEventListener('abort', alarm.ring);
-  for (let last = ''; !signal.aborted;) {
+  using _ = addAbortListener(signal, alarm.ring);
+  let last: string | undefined;
+  while (!signal.aborted) {
     const rung = alarm.arm();
     const problem = await task().then(
-      () => '',
-      (error: unknown) => (signal.aborted ? '' : formatErrorMessage(error)),
+      () => undefined,
+      (error: unknown) => (signal.aborted ? undefined : formatErrorMessage(error)),
     );
-    if (problem !== '' && problem !== last) log(problem);
+    if (problem !== undefined && problem !== last) log(problem);
     last = problem;
     await sleep(selectPauseMs(), undefined, { signal: rung }).catch(() => undefined);
   }
-  signal.removeEventListener('abort', alarm.ring);
 }

@@ -1,4 +1,5 @@
 // Connects a job to a PostgreSQL server of this node, as its superuser.
+import { addAbortListener } from 'node:events';
 import { readText as readFileText } from '../host/files/disk.ts';
 import { getOwnIdentity } from '../host/identity.ts';
 import { OperationalError } from '../host/processes/exec.ts';
@@ -61,13 +62,12 @@ export async function withSession<T>(
     timeoutMs: 60_000,
     ...request,
   });
-  signal?.addEventListener('abort', session.destroy);
+  using _ = signal && addAbortListener(signal, session.destroy);
   try {
     signal?.throwIfAborted();
     if (request.replication === undefined) await session.query(prepareSessionSql);
     return await work(session);
   } finally {
-    signal?.removeEventListener('abort', session.destroy);
     session.end();
   }
 }

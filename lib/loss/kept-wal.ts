@@ -19,7 +19,8 @@ type KeptWal = Pick<DiscardedWal, 'node' | 'folder' | 'isSynchronous'> & { reado
 
 export function summarizeKeptWal({ list: { transactions, incomplete }, ...place }: KeptWal): DiscardedWal {
   const [first, last] = [transactions[0], transactions.at(-1)].map((one) => one?.committed.replace(/\.\d+/, ''));
-  const [commits, isComplete] = [transactions.length, incomplete === undefined];
+  const commits = transactions.length;
+  const isComplete = incomplete === undefined;
   return { ...place, commits, isComplete, first, last, savedMs: timeOfDayMs() };
 }
 

@@ -70,13 +70,11 @@ export function parseClusterLog(text: string, clock: NodeClock): readonly Cluste
  */
 function createUtcOffsetFinder({ zone, offsetMinutes }: NodeClock): (localMs: number) => number {
   const format = createZoneFormat(zone);
+  if (format === undefined) return () => offsetMinutes;
   const known = new Map<number, number>();
   return (localMs) => {
     const hour = Math.floor(localMs / 3_600_000);
-    const offset =
-      known.get(hour) ?? (format === undefined ? offsetMinutes : readOffset(format, localMs - offsetMinutes * 60_000));
-    known.set(hour, offset);
-    return offset;
+    return known.getOrInsertComputed(hour, () => readOffset(format, localMs - offsetMinutes * 60_000));
   };
 }
 

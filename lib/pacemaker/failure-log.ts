@@ -1,7 +1,7 @@
 // Finds the complete message of this node's last failure in Pacemaker's log. The CIB has only the beginning of an exit
 // reason.
-import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import { splitValues } from '../../meta/logged-values.ts';
+import { readTail } from '../host/files/bounded-read.ts';
 
 /** The default of Pacemaker's variable PCMK_logfile. */
 export const defaultLogPath = '/var/log/pacemaker/pacemaker.log';
@@ -40,17 +40,4 @@ export function readLastLoggedFailure(resource: string, file: string): string | 
 }
 
 /** Returns the end of a log file; undefined if it cannot be read. */
-export function readLogTail(file: string): string | undefined {
-  let handle: number | undefined;
-  try {
-    handle = openSync(file, constants.O_RDONLY | constants.O_NONBLOCK | constants.O_NOFOLLOW);
-    const entry = fstatSync(handle);
-    if (!entry.isFile()) return undefined;
-    const bytes = Buffer.alloc(Math.min(maxReadBytes, entry.size));
-    return bytes.toString('utf8', 0, readSync(handle, bytes, 0, bytes.length, entry.size - bytes.length));
-  } catch {
-    return undefined;
-  } finally {
-    if (handle !== undefined) closeSync(handle);
-  }
-}
+export const readLogTail = (file: string): string | undefined => readTail(file, maxReadBytes);

@@ -16,7 +16,8 @@ export type TimeWindow = {
 
 /** `time`: such as `23:10`. The end of `hours` is excluded. */
 export function isInHours(time: string, hours: string): boolean {
-  const [from, to] = [hours.slice(0, 5), hours.slice(6)];
+  const from = hours.slice(0, 5);
+  const to = hours.slice(6);
   return from < to ? from <= time && time < to : from <= time || time < to;
 }
 

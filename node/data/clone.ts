@@ -64,7 +64,8 @@ export const cloneSteps = {
   beforeRewind: (clone, say) => {
     moveTablespaces(clone.data, 'cfha-rewinding', say);
     for (const place of listPlaces(clone)) {
-      const [link, side] = [`${clone.data}/pg_tblspc/${place.oid}`, `${place.location}/cfha-rewinding`];
+      const link = `${clone.data}/pg_tblspc/${place.oid}`;
+      const side = `${place.location}/cfha-rewinding`;
       if (isPresent(link)) continue;
       requireOutside(clone.data, place);
       makeLocation(place.location);
@@ -128,10 +129,9 @@ export const cloneRoomCall = defineNodeCall({
 export const claimLocationCall = defineNodeCall({
   name: 'claim-location',
   request: z.object({ location: z.string() }),
-  answer: z.null(),
+  answer: z.void(),
   run: ({ location }) => {
     makeLocation(location);
     for (const files of listVersionDirectories(location)) requireUnused(files);
-    return null;
   },
 });

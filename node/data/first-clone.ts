@@ -45,11 +45,10 @@ export const walLinkCall = defineNodeCall({
 export const discardFirstCloneCall = defineNodeCall({
   name: 'discard-backup',
   request: z.object({ data: z.string(), copy: z.string() }),
-  answer: z.null(),
+  answer: z.void(),
   run: ({ data, copy }, { say }) => {
     detach(copy, 'cfha-copying', say);
     discardTablespaces(copy, data);
-    return null;
   },
 });
 
@@ -66,7 +65,7 @@ export const firstCloneCall = defineNodeCall({
     copy: z.string(),
     theirWal: z.string().nullable(),
   }),
-  answer: z.null(),
+  answer: z.void(),
   run: async ({ bindir, conninfo, data, copy, theirWal }, { exec, say }) => {
     if (!isExecutableFile(`${bindir}/pg_verifybackup`))
       throw new OperationalError(
@@ -97,7 +96,6 @@ export const firstCloneCall = defineNodeCall({
       throw error;
     }
     attach(copy, say);
-    return null;
   },
 });
 

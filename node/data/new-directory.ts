@@ -47,7 +47,7 @@ async function emptyUnfinished(building: string, bindir: string, user: User, { e
 export const prepareDirectoryCall = defineNodeCall({
   name: 'prepare-directory',
   request: z.object({ building: z.string(), bindir: z.string(), user: z.string() }),
-  answer: z.null(),
+  answer: z.void(),
   run: async ({ building, bindir, user: name }, tools) => {
     const user = await requireUser(name, tools.exec);
     if (asPathOwner(building, user, () => findEntry(building))?.isDirectory() === true)
@@ -55,7 +55,6 @@ export const prepareDirectoryCall = defineNodeCall({
     removeDirectoryTree(building, user);
     makeMissingDirectory(dirname(building), user, 0o755);
     makeMissingDirectory(building, user, 0o700);
-    return null;
   },
 });
 
@@ -63,12 +62,11 @@ export const prepareDirectoryCall = defineNodeCall({
 export const nameDirectoryCall = defineNodeCall({
   name: 'name-directory',
   request: z.object({ building: z.string(), data: z.string(), user: z.string() }),
-  answer: z.null(),
+  answer: z.void(),
   run: async ({ building, data, user: name }, { exec }) => {
     const user = await requireUser(name, exec);
     const asOwner = isRootControlledPath(data) ? exec : execAs(user, exec);
     expectSuccess('flushing the new data', await asOwner({ argv: ['sync', '-f', building] }));
     asPathOwner(data, user, () => movePath(building, data));
-    return null;
   },
 });

@@ -66,9 +66,6 @@ export async function restoreNodeFiles(data: string, archive: string, exec: Exec
 export const nodeFilesCall = defineNodeCall({
   name: 'node-files',
   request: z.object({ step: z.enum(['save', 'restore']), data: z.string(), archive: z.string() }),
-  answer: z.null(),
-  run: async ({ step, data, archive }, { exec }) => {
-    await (step === 'save' ? saveNodeFiles : restoreNodeFiles)(data, archive, exec);
-    return null;
-  },
+  answer: z.void(),
+  run: ({ step, data, archive }, { exec }) => (step === 'save' ? saveNodeFiles : restoreNodeFiles)(data, archive, exec),
 });

@@ -87,11 +87,8 @@ export function adaptImportedData(data: string, version: number): void {
 export const adaptDataCall = defineNodeCall({
   name: 'adapt-data',
   request: z.object({ data: z.string(), version: z.number() }),
-  answer: z.null(),
-  run: ({ data, version }) => {
-    adaptImportedData(data, version);
-    return null;
-  },
+  answer: z.void(),
+  run: ({ data, version }) => adaptImportedData(data, version),
 });
 
 /** Returns the text of a postgresql.conf that includes cfha.conf. */
@@ -105,14 +102,13 @@ export function addCfhaInclude(text: string): string {
 export const includeSettingsCall = defineNodeCall({
   name: 'include-settings',
   request: z.object({ data: z.string() }),
-  answer: z.null(),
+  answer: z.void(),
   run: ({ data }) => {
     const file = `${data}/postgresql.conf`;
     const text = readSettingsFile(file);
-    if (addCfhaInclude(text) === text) return null;
+    if (addCfhaInclude(text) === text) return;
     if (!isWritable(file)) throw new OperationalError(`${file} cannot be written: Permission denied`);
     extendFile(file, addCfhaInclude);
-    return null;
   },
 });
 
@@ -124,17 +120,16 @@ export const includeSettingsCall = defineNodeCall({
 export const checkUnchangedCall = defineNodeCall({
   name: 'check-unchanged',
   request: z.object({ file: z.string(), known: z.string().nullable(), copies: z.boolean() }),
-  answer: z.null(),
+  answer: z.void(),
   run: ({ file, known, copies }) => {
     if (known === null) {
       if (findEntry(file) !== undefined) movePath(file, vacateBackup(file));
-      return null;
+      return;
     }
     const found = readBoundedText(file, limits.nodeTextFile.max);
     if (!('text' in found) || hashText(found.text) !== known)
       throw new OperationalError(`${file} was changed since it was read, or is larger than 256 kB`);
     if (copies) keepCopy(file);
-    return null;
   },
 });
 
@@ -145,7 +140,7 @@ export const checkUnchangedCall = defineNodeCall({
 export const commentOutCall = defineNodeCall({
   name: 'comment-out',
   request: z.object({ file: z.string(), lines: z.array(z.object({ line: z.number(), name: z.string() })).readonly() }),
-  answer: z.null(),
+  answer: z.void(),
   run: ({ file, lines }) => {
     const changed = readSettingsFile(file)
       .replace(/[^\n]$/, '$&\n')
@@ -158,6 +153,5 @@ export const commentOutCall = defineNodeCall({
       });
     keepCopy(file);
     putText(file, changed.join('\n'), (findTarget(file)?.mode ?? 0o600) & 0o777);
-    return null;
   },
 });

@@ -71,7 +71,8 @@ export const swapSteps = {
    * without data.
    */
   replace: ({ from, to }, say) => {
-    const [former, next] = [`${from}.cfha-former`, `${from}.cfha-next`];
+    const former = `${from}.cfha-former`;
+    const next = `${from}.cfha-next`;
     if (isPresent(former) && !isPresent(next) && isPresent(to)) return;
     makePrivateDirectory(dirname(to));
     makePrivateDirectory(next);
@@ -101,7 +102,8 @@ export const swapSteps = {
    * node's WAL volume.
    */
   empty: ({ from, to, stamp }, say) => {
-    const [former, empty] = [`${from}.cfha-former`, `${from}.cfha-empty`];
+    const former = `${from}.cfha-former`;
+    const empty = `${from}.cfha-empty`;
     makePrivateDirectory(empty);
     if (isPresent(former)) detachBoth(from, say);
     const link = [`${to}/pg_wal`, `${from}/pg_wal`, `${former}/pg_wal.cfha-volume`].find(isLink);

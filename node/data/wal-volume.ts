@@ -24,6 +24,7 @@ import {
 } from '../../lib/host/files/tree.ts';
 import type { NodeTools } from '../../lib/host/node-calls/call.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
+import { megabyte } from '../../lib/units/size.ts';
 import { requireUnused } from './places.ts';
 
 const walPattern = /^([0-9A-F]{24}(\..*)?|[0-9A-F]{8}\.history|archive_status|summaries)$/s;
@@ -49,8 +50,6 @@ function copyWal(from: string, to: string): void {
   for (const path of listWal(from)) copyTree(path, `${to}/${basename(path)}`);
   flushPath(to);
 }
-
-const megabyte = 1024 * 1024;
 
 /** Throws unless a directory can take `bytes` more, and keep 16 MB. */
 export function requireWalRoom(bytes: number, directory: string): void {

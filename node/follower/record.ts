@@ -4,7 +4,7 @@
 import { dirname } from 'node:path';
 import { z } from 'zod';
 import { makeDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
-import { findUser, type User } from '../../lib/host/identity.ts';
+import { requireUser, type User } from '../../lib/host/identity.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { parseJson } from '../../lib/json.ts';
 
@@ -69,11 +69,7 @@ export function saveFollowerRecord(record: FollowerRecord): void {
   replaceFile(followerRecordFile, `${JSON.stringify(record)}\n`, { uid: 0, gid: 0, mode: 0o600 });
 }
 
-export async function findOwner(exec: Exec, { user }: Follower): Promise<User> {
-  const found = await findUser(user, exec);
-  if (found === undefined) throw new OperationalError(`the user ${user} does not exist`);
-  return found;
-}
+export const findOwner = (exec: Exec, { user }: Follower): Promise<User> => requireUser(user, exec);
 
 /** On the first node, from the old server's last record until Pacemaker runs the region: where that record ends. */
 export const endPositionFile = '/var/lib/cfha/cutover-end';

@@ -47,7 +47,7 @@ The region file is one YAML mapping. \`cfha init\` writes one, and [bootstrap](.
 
 These rules, and the [limits](limits.md), hold for every YAML file of cfha.
 
-- Save the file as UTF-8 or UTF-16, with any line ends. Only comments may have another encoding.
+- Save the file as UTF-8, or as UTF-16 with a byte order mark, with any line ends. Only comments may have another encoding.
 - Where a text is expected, digits stay as typed: \`007\`, \`2.10\`. A file mode such as \`0640\` is octal; other numbers are decimal.
 - A number of seconds, days or megabytes may have [another unit](values.md): \`2min\` for 120 seconds.
 - Anchors, aliases and merge keys (\`<<\`) work. Tags such as \`!env\` and a second document are refused.

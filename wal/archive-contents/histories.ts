@@ -13,7 +13,7 @@ import { buildHistoryFileName, type TimelineHistory } from '../../lib/postgres/w
 import { pgControlBytes, parseControlPositions, type ControlPositions } from '../../lib/postgres/data/control-file.ts';
 import { parsePidFile } from '../../lib/postgres/server/pidfile.ts';
 import { readFirstBytes, type FileSystem } from '../disk.ts';
-import { getErrorCode } from '../../lib/host/system-error.ts';
+import { missingPathCodes, unlessErrorIn } from '../../lib/host/system-error.ts';
 import { parseAncestors } from './lineage.ts';
 
 /** The PostgreSQL server that requests a file from the archive. */
@@ -114,10 +114,5 @@ function readOptionalText(disk: FileSystem, path: string): string | undefined {
 
 /** Returns the first bytes of a file; an empty buffer if the file does not exist. */
 function readOptionalBytes(disk: FileSystem, path: string, bytes = pgControlBytes): Buffer {
-  try {
-    return readFirstBytes(disk, path, bytes);
-  } catch (error) {
-    if (getErrorCode(error) === 'ENOENT' || getErrorCode(error) === 'ENOTDIR') return Buffer.alloc(0);
-    throw error;
-  }
+  return unlessErrorIn(missingPathCodes, () => readFirstBytes(disk, path, bytes)) ?? Buffer.alloc(0);
 }

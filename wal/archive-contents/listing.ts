@@ -5,7 +5,7 @@ import type { Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { isSegmentSize } from '../../lib/postgres/wal/wal-header.ts';
 import { parseWalName, type WalName } from '../../lib/postgres/wal/wal-names.ts';
 import { nodeFileSystem, unfinishedSuffix } from '../disk.ts';
-import { getErrorCode } from '../../lib/host/system-error.ts';
+import { unlessErrorIn } from '../../lib/host/system-error.ts';
 import { readBackupHistoryFile, type BackupPurpose } from './backup-purpose.ts';
 import { inspectCompressed, type CompressedSegment } from './stored-file.ts';
 
@@ -44,7 +44,9 @@ export function listArchive(directory: string): ArchiveListing {
 function addDetails(directory: string, file: WalFile): WalFile | [] {
   if (file.wal.kind === 'backup') return addPurpose(directory, file);
   if (!isSegmentFile(file) || isSegmentSize(file.bytes)) return file;
-  const compressed = inspectIfReadable(join(directory, file.name));
+  // A file that was removed meanwhile, or that this user may not read, counts as no whole segment.
+  const path = join(directory, file.name);
+  const compressed = unlessErrorIn(['ENOENT', 'EACCES'], () => inspectCompressed(nodeFileSystem, path));
   return compressed === undefined ? file : { ...file, compressed };
 }
 
@@ -61,26 +63,14 @@ function isUnfinishedCopy(name: string): boolean {
   return name.startsWith('.') && name.endsWith(unfinishedSuffix);
 }
 
-/**
- * A file that was removed meanwhile, or that this user may not read, counts as no whole segment. The listing still has
- * all other files.
- */
-function inspectIfReadable(path: string): CompressedSegment | undefined {
-  try {
-    return inspectCompressed(nodeFileSystem, path);
-  } catch (error) {
-    if (['ENOENT', 'EACCES'].includes(getErrorCode(error) ?? '')) return undefined;
-    throw error;
-  }
-}
-
 /** Returns the WAL position in a file's name, which is the sort key. History files come first. */
 export function getWalPosition({ wal }: WalFile): string {
   return wal.kind === 'history' ? '' : wal.place;
 }
 
 function compareWalPositions(a: WalFile, b: WalFile): number {
-  const [one, other] = [`${getWalPosition(a)} ${a.name}`, `${getWalPosition(b)} ${b.name}`];
+  const one = `${getWalPosition(a)} ${a.name}`;
+  const other = `${getWalPosition(b)} ${b.name}`;
   return one < other ? -1 : 1;
 }
 

@@ -3,10 +3,10 @@
 // slot, the primary can get that LSN only from the note.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { removeFile } from '../../lib/host/files/tree.ts';
 import { parseJson } from '../../lib/json.ts';
 import { formatLsn, parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { nodeFileSystem, readSmallText, replaceTextFile } from '../disk.ts';
-import { getErrorCode } from '../../lib/host/system-error.ts';
 
 /**
  * `from`: the LSN from which the standby would need WAL after a restart. `at`: when the note was written, in ms since 1970.
@@ -23,11 +23,7 @@ export function writeNoteFile(directory: string, { node, from, at }: StandbyNote
 
 /** Removes the note that a node wrote as a standby. The caller is that node, which has since become the primary. */
 export function removeNoteFile(directory: string, node: string): void {
-  try {
-    nodeFileSystem.unlinkSync(join(directory, buildNoteName(node)));
-  } catch (error) {
-    if (getErrorCode(error) !== 'ENOENT') throw error;
-  }
+  removeFile(join(directory, buildNoteName(node)));
 }
 
 /**

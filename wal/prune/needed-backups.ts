@@ -59,7 +59,8 @@ export function listNeededBackups(
  * replaces no other.
  */
 function listOwnSegments(backup: WalFile, segmentBytes: number): readonly string[] {
-  const [size, first] = [BigInt(segmentBytes), calculateSegmentNumber(getWalPosition(backup), segmentBytes)];
+  const size = BigInt(segmentBytes);
+  const first = calculateSegmentNumber(getWalPosition(backup), segmentBytes);
   const length = Math.min(Number(((backup.end ?? 0n) + size - 1n) / size - first), maxOwnSegments);
   return Array.from({ length }, (_, n) =>
     buildSegmentName(backup.wal.timeline, (first + BigInt(n)) * size, segmentBytes),

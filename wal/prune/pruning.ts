@@ -158,6 +158,7 @@ function listBackupRetentionReasons(found: PruningFacts, since: number): Retenti
 /** Returns the names of the first and the last segment of these files, as text. */
 export function formatSegmentRange(files: readonly WalFile[]): string {
   const segments = files.filter(isSegmentFile);
-  const [first, last] = [segments[0]?.name, segments.at(-1)?.name];
+  const first = segments[0]?.name;
+  const last = segments.at(-1)?.name;
   return first === undefined ? 'none' : first === last ? first : `${first} … ${last ?? ''}`;
 }

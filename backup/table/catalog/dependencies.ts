@@ -80,7 +80,8 @@ export type Dependencies = {
 
 export async function compareDependencies({ source, live }: Servers): Promise<Dependencies> {
   const edges = edgeSchema.array().parse(await queryObjects(source, edgesSql));
-  const [targets, oids] = [new Set(edges.map(({ target }) => target)), new Set(edges.map(({ oid }) => oid))];
+  const targets = new Set(edges.map(({ target }) => target));
+  const oids = new Set(edges.map(({ oid }) => oid));
   const used = definitionSchema
     .array()
     .parse(await queryObjects(source, `${definitionsSql} where id = any ($1)`, [[...oids]]))

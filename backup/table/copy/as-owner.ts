@@ -29,7 +29,8 @@ export const isMisfit = (error: unknown): boolean =>
   error instanceof MisfitError || misfitStates.test(readSqlState(error) ?? '');
 
 /** Temporary tables for the rows (row-text.ts), which the owner can read. */
-export const [stagedLines, stagedPieces] = ['pg_temp.cfha_lines', 'pg_temp.cfha_pieces'];
+export const stagedLines = 'pg_temp.cfha_lines';
+export const stagedPieces = 'pg_temp.cfha_pieces';
 const queue = 'pg_temp.cfha_statements';
 
 /**
@@ -98,7 +99,8 @@ async function readOwnerSettings(live: Session, owner: string): Promise<SetupFor
   const format = (column: 'fixed' | 'own', schemas: readonly string[]): string =>
     settings
       .map((row) => {
-        const [name, value] = [readText(row, 'name'), readText(row, column)];
+        const name = readText(row, 'name');
+        const value = readText(row, column);
         return `set local ${name} = ${name === 'search_path' ? formatPath([...schemas, ...splitSearchPath(value, owner)]) : quoteLiteral(value)}`;
       })
       .concat("set local default_tablespace = ''") // the statement before may have chosen another
@@ -108,7 +110,8 @@ async function readOwnerSettings(live: Session, owner: string): Promise<SetupFor
 
 /** Creates `schema`, in which the owner may create tables. `live` must be in a transaction. */
 export async function openOwnerSession(live: Session, schema: string, owner: string): Promise<OwnerSession> {
-  const [role, runner] = [quoteIdentifier(owner), `${schema}.${schema}`];
+  const role = quoteIdentifier(owner);
+  const runner = `${schema}.${schema}`;
   const formatSetups = await readOwnerSettings(live, owner);
   await live.query(`create schema ${schema};
  create table ${queue} (n int8, sql text, may_fail bool, first_setup text, second_setup text, answer text default '') on commit drop;

@@ -110,29 +110,32 @@ async function applyAdditions(
 ): Promise<readonly Omission[]> {
   const { owner, shape, dependencies } = completion;
   const wanted = all.filter(({ isOfPartition }) => !isOfPartition || shape.partitions.length > 0);
-  const reasons = new Map(wanted.map((one) => [one, findObstacle(one, dependencies)]));
-  const listApplied = (): readonly Addition[] => wanted.filter((one) => reasons.get(one) === '');
+  const omitted = new Map<Addition, string>();
+  const omit = (addition: Addition, reason: string | undefined): void => {
+    if (reason !== undefined) omitted.set(addition, reason);
+  };
+  const listApplied = (): readonly Addition[] => wanted.filter((one) => !omitted.has(one));
+  for (const one of wanted) omit(one, findObstacle(one, dependencies));
   const errors = await owner.run(listApplied());
-  for (const [n, one] of listApplied().entries()) reasons.set(one, errors[n] ?? '');
+  for (const [n, one] of listApplied().entries()) if (errors[n] !== '') omit(one, errors[n]);
   // Taking an object back also removes its comment and its settings, so the rest is read again.
   for (let isSettled = false; !isSettled;) {
     const differing = await findDiffering(completion, group, listApplied());
-    for (const one of differing) reasons.set(one, 'as read back, it differed from the original');
+    for (const one of differing) omit(one, 'as read back, it differed from the original');
     await owner.run(differing.toReversed().flatMap(({ undo }) => (undo === null ? [] : { sql: undo })));
     isSettled = differing.length === 0;
   }
-  return [...reasons].flatMap(([{ what, sql, schemas }, reason]) =>
-    reason === '' ? [] : { what: `${what}: ${reason}`, sql, schemas },
-  );
+  return wanted.flatMap((one) => {
+    const reason = omitted.get(one);
+    return reason === undefined ? [] : { what: `${one.what}: ${reason}`, sql: one.sql, schemas: one.schemas };
+  });
 }
 
-/** Returns an empty text if the statement may run. */
-function findObstacle({ sql, guards }: Addition, { findChanges }: Dependencies): string {
-  return isGarbled(sql)
-    ? 'the definition is no UTF-8'
-    : findChanges(guards)
-        .map(({ says }) => says)
-        .join('; ');
+/** Returns why a statement must not run; undefined if it may. */
+function findObstacle({ sql, guards }: Addition, { findChanges }: Dependencies): string | undefined {
+  if (isGarbled(sql)) return 'the definition is no UTF-8';
+  const changes = findChanges(guards);
+  return changes.length === 0 ? undefined : changes.map(({ says }) => says).join('; ');
 }
 
 async function findDiffering(

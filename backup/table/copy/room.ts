@@ -35,7 +35,8 @@ export async function requireRoom({ job, source, live }: Servers, owner: string)
   const isUnlogged = readBoolean(server, 'publishes');
   const places = [];
   for (const size of await source.query(sizesSql)) {
-    const [name, bytes] = [readText(size, 'name'), readCount(size, 'bytes')];
+    const name = readText(size, 'name');
+    const bytes = readCount(size, 'bytes');
     const place = await queryRow(live, placeSql, [name, owner]);
     const directory = realPath(join(data, readText(place, 'path')));
     places.push({ name, bytes, directory, sql: readText(size, 'sql'), isSame: readBoolean(place, 'is_same') });

@@ -98,7 +98,8 @@ export async function transferRows(transfer: Transfer, shape: Structure): Promis
 async function stageRows({ source, live, rows, directories }: Transfer, format: RowFormat): Promise<number> {
   const stageSql = format.formatStaging(`convert_from(decode($1, 'base64'), getdatabaseencoding())`);
   const leastCount = (format === largeRows ? rows.largeCount : rows.count) / 100;
-  let [count, bytes] = [0, 0];
+  let count = 0;
+  let bytes = 0;
   for (;;) {
     expectReserve(directories);
     const isEnough = bytes >= leastStagedBytes && count + 1 >= leastCount;

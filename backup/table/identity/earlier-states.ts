@@ -39,8 +39,10 @@ async function readTableHistory(
   commits: AsyncIterable<CatalogCommit>,
   { oid, treeOids, nameHash }: Search,
 ): Promise<TableHistory> {
-  const [removals, others]: [CommitPlace[], CommitPlace[]] = [[], []];
-  const [tree, name] = [new Set(treeOids), new Set([nameHash])];
+  const removals: CommitPlace[] = [];
+  const others: CommitPlace[] = [];
+  const tree = new Set(treeOids);
+  const name = new Set([nameHash]);
   const finish = (namesake?: CommitPlace): TableHistory => ({
     removals: thinOut(removals),
     otherChanges: thinOut(others),

@@ -39,7 +39,8 @@ export function parseCatalogCommit(
 ): CatalogCommit | undefined {
   if (bytes.readUInt8(17) !== transactionManager || !commitKinds.includes(bytes.readUInt8(16) & 0xf0)) return undefined;
   const data = selectMainData(bytes);
-  const [micros, flags] = [data.readBigInt64LE(0), data.readUInt32LE(8)];
+  const micros = data.readBigInt64LE(0);
+  const flags = data.readUInt32LE(8);
   if (!(flags & parts.invalidations)) return undefined;
   return {
     lsn,
@@ -72,7 +73,8 @@ function parseMessages(list: Buffer, database: number): Pick<CatalogCommit, 'inv
   for (let n = 0; n < list.readUInt32LE(0); n++) {
     const at = 4 + n * invalidationBytes;
     if (list.readUInt32LE(at + 4) !== database) continue;
-    const [cache, value] = [list.readInt8(at), list.readUInt32LE(at + 8)];
+    const cache = list.readInt8(at);
+    const value = list.readUInt32LE(at + 8);
     if (cache >= 0) invalidations.push({ cache, hash: value });
     if (cache === relationCache) relations.add(value);
   }

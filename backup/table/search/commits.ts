@@ -28,8 +28,11 @@ export async function* readCatalogCommits(
   { databaseOid, from, before }: WalRange,
 ): AsyncGenerator<CatalogCommit> {
   const row = requireRow((await queryServer(job.settings.data, walSql))[0]);
-  const [end, major, bytes] = [before ?? readLsn(row, 'lsn'), readCount(row, 'major'), readCount(row, 'bytes')];
-  const [readRecords, progress] = [createBackwardReader(end), throttleProgress(job)];
+  const end = before ?? readLsn(row, 'lsn');
+  const major = readCount(row, 'major');
+  const bytes = readCount(row, 'bytes');
+  const readRecords = createBackwardReader(end);
+  const progress = throttleProgress(job);
   const size = BigInt(bytes);
   for (let start = ((end - 1n) / size) * size; start + size > from; start -= size) {
     await yieldToSignals(undefined, { signal: job.signal });

@@ -42,16 +42,13 @@ async function listFiles(barman: Barman): Promise<readonly string[]> {
 
 /** Barman needs a third of a second to start, so it gets only the files that cfha cannot decompress. */
 async function readWalFile<T>(barman: Barman, name: string, take: ContentReader<T>): Promise<T | undefined> {
-  const file = await openWalFile(barman, name);
+  await using file = await openWalFile(barman, name);
   if (file === undefined) return undefined;
-  try {
-    const start = await readStart(file);
-    if (name.endsWith('.history') && /^\s*\d+\t/.test(start.toString())) return await take(readDecompressed(file));
-    const header = parseWalHeader(start);
-    if (header !== undefined) return await take(requireSize(readDecompressed(file), header.segmentBytes));
-  } finally {
-    await file.close();
-  }
+  const start = await readStart(file);
+  if (name.endsWith('.history') && /^\s*\d+\t/.test(start.toString())) return await take(readDecompressed(file));
+  const header = parseWalHeader(start);
+  if (header !== undefined) return await take(requireSize(readDecompressed(file), header.segmentBytes));
+
   return barman.withOutput(['get-wal', barman.server, name], (path) => withContent(path, take));
 }
 

@@ -31,7 +31,8 @@ export function openRetention(
       return ids.length === 0 ? undefined : { ids, isByAge: true, remove };
     },
     findHold: async () => {
-      const [barman, { backups }] = [await getBarman(), await getCatalog()];
+      const barman = await getBarman();
+      const { backups } = await getCatalog();
       const hasPolicy = Boolean(barman.settings.retention_policy);
       if (hasPolicy)
         barman.warn(

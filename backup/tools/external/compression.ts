@@ -47,8 +47,8 @@ export async function* readDecompressed(file: FileHandle): Content {
 
 /** Calls `use` with the decompressed content of the file at `path`. */
 export async function withContent<T>(path: string, use: (content: Content) => Promise<T>): Promise<T> {
-  const file = await openToRead(path);
-  return use(readDecompressed(file)).finally(() => file.close());
+  await using file = await openToRead(path);
+  return await use(readDecompressed(file));
 }
 
 /** With `compose`, a decoder's error at the end of a file that is cut off would be an uncaught exception. */

@@ -65,7 +65,8 @@ function appendBlock(block: Buffer, output: Output): void {
 }
 
 function appendMatch(output: Output, distance: number, length: number): void {
-  const [from, end] = [output.length - distance, output.length + length];
+  const from = output.length - distance;
+  const end = output.length + length;
   if (distance === 0 || from < 0 || end > output.bytes.length) throw new RangeError('invalid match in LZ4 data');
   // A match may overlap its own output, so each step copies only the bytes that exist.
   while (output.length < end) {

@@ -49,7 +49,8 @@ export const listPageErrorOptions = async ({ isVersionFrom }: Pgbackrest): Promi
 
 export async function readCatalog(program: Pgbackrest): Promise<Catalog> {
   const stanza = parseStanza(await program.run('info', '--output=json'), program.stanza, program.call);
-  const [backups, problems]: [StoredBackup[], string[]] = [[], [...stanza.problems]];
+  const backups: StoredBackup[] = [];
+  const problems: string[] = [...stanza.problems];
   for (const listed of stanza.repositories.flatMap((one) => one.backups)) {
     const backup = await catchToolError(describeBackup(program, listed));
     if (backup instanceof ToolError) problems.push(`the backup ${listed.label} is damaged: ${backup.message}`);

@@ -1,12 +1,15 @@
 // Parses the output of `pgbackrest info`, which describes every repository. Source: pgBackRest src/command/info/info.c.
 import * as z from 'zod';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
-import { parseJson } from '../../../lib/json.ts';
+import { parseJson, type Reviver } from '../../../lib/json.ts';
 import { lsnSchema } from '../../../wal/archive-contents/backups.ts';
 
 /** Each repository numbers its database clusters by itself, so `id` needs `repo-key`. */
 const clusterKeySchema = z.object({ id: z.number(), 'repo-key': z.number() });
-const clusterSchema = clusterKeySchema.extend({ 'system-id': z.string().transform(BigInt), version: z.string() });
+const clusterSchema = clusterKeySchema.extend({
+  'system-id': z.string().regex(/^\d+$/).transform(BigInt),
+  version: z.string(),
+});
 
 const backupSchema = z.object({
   label: z.string().regex(/^\d[\w-]+$/),
@@ -52,10 +55,12 @@ export type Stanza = {
 
 const statusCodes = { ok: 0, noStanza: 1, noBackup: 2, noStanzaData: 3 };
 
+/** A system identifier has 64 bits, more than a number of JavaScript. */
+const keepSystemId: Reviver = (key, value, { source }) => (key === 'system-id' ? source : value);
+
 /** Throws if no repository can be used. `pgbackrest info` itself exits with 0 even then. */
 export function parseStanza(json: string, name: string, call = `pgbackrest --stanza=${name}`): Stanza {
-  // A system identifier has 64 bits, more than a number of JavaScript.
-  const [info] = infoSchema.safeParse(parseJson(json.replaceAll(/(?<="system-id":)\d+/g, '"$&"'))).data ?? [];
+  const [info] = infoSchema.safeParse(parseJson(json, keepSystemId)).data ?? [];
   if (info === undefined)
     throw new OperationalError('pgbackrest info printed an unknown format. cfha needs pgBackRest 2.33 or later');
   // The identifier begins with the time of initdb. So after a major upgrade, the repository that knows the new cluster

@@ -44,7 +44,8 @@ type Place = Readonly<{
 
 /** Returns the value of a document. Throws `YamlRefusal`. */
 export function convertDocument(document: Document.Parsed, schema: z.ZodType): unknown {
-  const [types, targets] = [listExpectedTypes(schema), findAliasTargets(document)];
+  const types = listExpectedTypes(schema);
+  const targets = findAliasTargets(document);
   return convertNode(document.contents, { path: [], depth: 0, types, targets, total: { nodes: 0, characters: 0 } });
 }
 

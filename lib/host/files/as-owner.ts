@@ -99,9 +99,7 @@ const cachedGroups = new WeakMap<User, readonly number[]>();
 
 /** Returns the groups of a user. /etc/group may be long, so the groups are cached for each `User` object. */
 function listCachedGroups(user: User): readonly number[] {
-  const found = cachedGroups.get(user) ?? listGroups(user);
-  cachedGroups.set(user, found);
-  return found;
+  return cachedGroups.getOrInsertComputed(user, listGroups);
 }
 
 function expectSynchronousResult<T>(result: T): T {

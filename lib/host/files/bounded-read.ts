@@ -104,10 +104,12 @@ export function readByteRange(file: string, { from, to }: { from: number; to: nu
 
 /** Returns true if two regular files can be read, and have the same content. */
 export function hasSameBytes(one: string, other: string): boolean {
-  const [a, b] = [Buffer.alloc(16 * chunkBytes), Buffer.alloc(16 * chunkBytes)];
+  const a = Buffer.alloc(16 * chunkBytes);
+  const b = Buffer.alloc(16 * chunkBytes);
   const compare = (first: number, second: number): boolean => {
     for (;;) {
-      const [ours, theirs] = [a.subarray(0, readSync(first, a)), b.subarray(0, readSync(second, b))];
+      const ours = a.subarray(0, readSync(first, a));
+      const theirs = b.subarray(0, readSync(second, b));
       if (!ours.equals(theirs)) return false;
       if (ours.length === 0) return true;
     }

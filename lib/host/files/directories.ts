@@ -1,6 +1,7 @@
 // Lists directories, creates temporary ones, and removes directories with their content.
 import {
   lstatSync,
+  mkdtempDisposableSync,
   mkdtempSync,
   readdirSync,
   rmdirSync,
@@ -10,7 +11,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { getErrorCode } from '../system-error.ts';
+import { missingPathCodes, unlessErrorIn } from '../system-error.ts';
 import { setOwnerAndMode, deleteFile, syncDirectory, type FileOwner } from './disk.ts';
 import { encodeLosslessly } from './lossless-text.ts';
 import type { User } from '../identity.ts';
@@ -18,12 +19,7 @@ import { asPathOwner, asServiceUser } from './as-owner.ts';
 
 /** Returns the paths in a directory; none if there is no such directory. Throws if the directory cannot be read. */
 export function listPaths(directory: string): readonly string[] {
-  try {
-    return readdirSync(directory).map((name) => join(directory, name));
-  } catch (error) {
-    if (['ENOENT', 'ENOTDIR'].includes(getErrorCode(error) ?? '')) return [];
-    throw error;
-  }
+  return (unlessErrorIn(missingPathCodes, () => readdirSync(directory)) ?? []).map((name) => join(directory, name));
 }
 
 /** Creates a directory whose name is the prefix and a random suffix. */
@@ -38,14 +34,13 @@ export function removeOwnDirectory(directory: string): void {
   rmSync(directory, { recursive: true });
 }
 
-/** Calls `work` with a private temporary directory, and removes that afterwards. TMPDIR may be root's own. */
+/**
+ * Calls `work` with a private directory in /tmp, and removes that afterwards. TMPDIR is not used, because pam_tmpdir
+ * sets it to a directory that only root can enter.
+ */
 export async function withScratchDirectory<T>(prefix: string, work: (directory: string) => Promise<T>): Promise<T> {
-  const directory = mkdtempSync(join('/tmp', prefix));
-  try {
-    return await work(directory);
-  } finally {
-    removeOwnDirectory(directory);
-  }
+  using directory = mkdtempDisposableSync(join('/tmp', prefix));
+  return await work(directory.path);
 }
 
 /** Puts a file or a link at a path in a scratch directory, in place of a former one. Flushes nothing. */

@@ -27,7 +27,7 @@ import {
 } from 'node:fs';
 import { dirname } from 'node:path';
 import { limits } from '../../limits.ts';
-import { withErrorPath } from '../system-error.ts';
+import { getErrorCode, missingPathCodes, unlessErrorIn, withErrorPath } from '../system-error.ts';
 import { readOrUndefined, readTextIfSmall, readBoundedText, withRegularFile } from './bounded-read.ts';
 import { encodeLosslessly } from './lossless-text.ts';
 import { decodeSavedText } from './saved-text.ts';
@@ -49,7 +49,8 @@ export function readSavedText(file: string): string | undefined {
   return text && decodeSavedText(encodeLosslessly(text));
 }
 
-function useHandle(path: string, handle: number, work: (handle: number) => void): void {
+/** Calls `work` with an open file, and closes it. `path` is for errors. */
+export function useHandle(path: string, handle: number, work: (handle: number) => void): void {
   withErrorPath(path, () => {
     try {
       work(handle);
@@ -102,7 +103,7 @@ export function replaceByDraft(file: string, content: Buffer, finish: (draft: st
     });
     renameFile(draft, file);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'EBUSY') throw error;
+    if (getErrorCode(error) !== 'EBUSY') throw error;
     writeFileSync(file, content, { flush: true });
   } finally {
     rmSync(draft, { force: true });
@@ -184,12 +185,8 @@ export type EditedFile = {
  * undo a replacement. It also works on most full disks. Creates a missing file with the mode 0600.
  */
 export function editInPlace(path: string, edit: (file: EditedFile) => void): void {
-  const handle = openSync(
-    path,
-    constants.O_RDWR | constants.O_CREAT | constants.O_NONBLOCK | constants.O_NOCTTY,
-    0o600,
-  );
-  try {
+  const { O_RDWR, O_CREAT, O_NONBLOCK, O_NOCTTY } = constants;
+  useHandle(path, openSync(path, O_RDWR | O_CREAT | O_NONBLOCK | O_NOCTTY, 0o600), (handle) => {
     const found = fstatSync(handle);
     if (!found.isFile() || found.size > limits.nodeTextFile.max) throw new Error('it is no small regular file');
     const text = readFileSync(handle, 'latin1');
@@ -200,9 +197,7 @@ export function editInPlace(path: string, edit: (file: EditedFile) => void): voi
       overwrite: (at, other) => void writeSync(handle, other, at),
     });
     fsyncSync(handle);
-  } finally {
-    closeSync(handle);
-  }
+  });
 }
 
 function appendWhole(handle: number, text: string | Buffer, formerSize: number): void {
@@ -217,12 +212,7 @@ function appendWhole(handle: number, text: string | Buffer, formerSize: number):
 /** Returns undefined if the permission is missing. */
 function openToAppend(file: string): number | undefined {
   const { O_WRONLY, O_APPEND, O_NOFOLLOW, O_NONBLOCK, O_NOCTTY } = constants;
-  try {
-    return openSync(file, O_WRONLY | O_APPEND | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'EACCES') return undefined;
-    throw error;
-  }
+  return unlessErrorIn(['EACCES'], () => openSync(file, O_WRONLY | O_APPEND | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY));
 }
 
 /** Renames or moves a file, and flushes the target directory with fsync. */
@@ -239,7 +229,7 @@ export function createFile(file: string, content: string, as: FileOwner & { read
     linkSync(part, file);
     return true;
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;
+    if (getErrorCode(error) === 'EEXIST') return false;
     throw error;
   } finally {
     rmSync(part, { force: true });
@@ -348,7 +338,7 @@ export function isMissing(path: string): boolean {
     statSync(path);
     return false;
   } catch (error) {
-    return ['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '');
+    return missingPathCodes.includes(getErrorCode(error) ?? '');
   }
 }
 

@@ -7,7 +7,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import * as z from 'zod';
 import { parseJson } from '../../json.ts';
 import { monotonicMs } from '../clock.ts';
-import { readBoundedText } from './bounded-read.ts';
+import { formatErrorMessage } from '../system-error.ts';
+import { readTextIfSmall } from './bounded-read.ts';
 import { makeDirectory } from './disk.ts';
 import { OperationalError } from '../processes/exec.ts';
 import { localExec } from '../processes/spawn.ts';
@@ -80,9 +81,7 @@ function openLockFile(file: string): number {
     fchmodSync(handle, 0o600);
     return handle;
   } catch (error) {
-    throw new OperationalError(
-      `the lock ${file} cannot be opened: ${error instanceof Error ? error.message : String(error)}`,
-    );
+    throw new OperationalError(`the lock ${file} cannot be opened: ${formatErrorMessage(error)}`);
   }
 }
 
@@ -99,7 +98,8 @@ async function runFlock(inputHandle: number): Promise<boolean> {
  * process creates a new file.
  */
 function pathLeadsToHandle(file: string, handle: number): boolean {
-  const [named, held] = [statSync(file, { throwIfNoEntry: false }), fstatSync(handle)];
+  const named = statSync(file, { throwIfNoEntry: false });
+  const held = fstatSync(handle);
   return named?.ino === held.ino && named.dev === held.dev;
 }
 
@@ -123,8 +123,7 @@ function writeLockHolder(handle: number, command: string): void {
  * previous holder.
  */
 function readLockHolder(file: string): string {
-  const read = readBoundedText(file, maxHolderBytes);
-  const said = 'text' in read ? lockHolderSchema.safeParse(parseJson(read.text)).data : undefined;
+  const said = lockHolderSchema.safeParse(parseJson(readTextIfSmall(file, maxHolderBytes))).data;
   if (said === undefined || findProcess(said.pid)?.startTicks !== said.startTicks) return 'another process';
   return `${cleanLine(said.command, 200)} (pid ${said.pid}, since ${cleanLine(said.since, 30)})`;
 }

@@ -1,6 +1,7 @@
 // Opens files once and uses them by their handle, because the name may lead to another file later.
 import { createHash } from 'node:crypto';
 import { closeSync, constants, createReadStream, fstatSync, lchownSync, openSync, writeFileSync } from 'node:fs';
+import { useHandle } from './disk.ts';
 
 /** Opens a regular file for reading. Throws for any other file type. A named pipe does not block the call. */
 export function openRegularFile(file: string): number {
@@ -38,7 +39,7 @@ export async function readShortInput({
   readonly maxLength: number;
   readonly timeoutMs: number;
 }): Promise<string | undefined> {
-  const timer = setTimeout(() => process.stdin.destroy(new Error('no end of input')), timeoutMs);
+  using _limit = setTimeout(() => process.stdin.destroy(new Error('no end of input')), timeoutMs);
   let text = '';
   try {
     for await (const chunk of getStandardInput()) {
@@ -48,8 +49,6 @@ export async function readShortInput({
     return text;
   } catch {
     return undefined;
-  } finally {
-    clearTimeout(timer);
   }
 }
 
@@ -58,18 +57,12 @@ export async function readShortInput({
  * one hard link, because a link could redirect the text into another file.
  */
 export function appendToLog(file: string, text: string, mode = 0o640): void {
-  const handle = openSync(
-    file,
-    constants.O_WRONLY | constants.O_APPEND | constants.O_CREAT | constants.O_NOFOLLOW | constants.O_NONBLOCK,
-    mode,
-  );
-  try {
+  const { O_WRONLY, O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK } = constants;
+  useHandle(file, openSync(file, O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_NONBLOCK, mode), (handle) => {
     const found = fstatSync(handle);
     if (!found.isFile() || found.nlink !== 1) throw new Error(`${file} is not a regular file`);
     writeFileSync(handle, text);
-  } finally {
-    closeSync(handle);
-  }
+  });
 }
 
 /** Creates a log file in a root-owned directory, and makes another user the owner of the file. */

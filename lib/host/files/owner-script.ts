@@ -72,33 +72,6 @@ make_directory() {
 }
 `;
 
-export type OwnedPath = {
-  /** The file or directory that is created, changed or removed. The directories above the path determine the rights. */
-  readonly path: string;
-  /** The user whose rights apply if a user other than root can write to one of the directories above `path`. */
-  readonly user: string;
-};
-
-/**
- * A shell script that runs another script ($3) with the rights that `as_owner` selects for the path $1 and the user $2.
- */
-const ownerScript = `${ownerShellFunctions}
-path=$1 user=$2 program=$3; shift 3
-as_owner "$path" "$user" sh -euc "$program" "$0" "$@"`;
-
-/**
- * Returns the command line of a shell script. The script runs as root if only root can change `path`, otherwise as
- * `user`. `words` are the script's $0, $1, …
- */
-export function ownerScriptArgv(
-  { path, user }: OwnedPath,
-  program: string,
-  words: readonly [string, ...string[]],
-): Argv {
-  const [name, ...rest] = words;
-  return ['sh', '-euc', ownerScript, name, path, user, program, ...rest];
-}
-
 /** Returns the command line of a shell script that runs as root and can use `ownerShellFunctions`. */
 export function rootScriptArgv(program: string, words: readonly [string, ...string[]]): Argv {
   return ['sh', '-euc', `${ownerShellFunctions}${program}`, ...words];

@@ -2,21 +2,25 @@
 import { decodeLosslessly } from './lossless-text.ts';
 
 /**
- * Returns the text of a file in UTF-8 or UTF-16, without a byte order mark. If all lines end with a bare CR, they get
- * LF instead. Other encodings, such as Latin-1, are not guessed: their letters outside ASCII stay bytes, which
- * `findEncodingFault` finds.
+ * Returns the text of a file in UTF-8, or in UTF-16 with a byte order mark. The mark is left out. If all lines end with
+ * a bare CR, they get LF instead. Other encodings, such as Latin-1, are not guessed: their letters outside ASCII stay
+ * bytes, which `findEncodingFault` finds.
  */
 export function decodeSavedText(bytes: Buffer): string {
   const text = decodeUnicode(bytes).replace(/^\uFEFF+/, '');
   return text.includes('\n') ? text : text.replaceAll('\r', '\n');
 }
 
+const encodingsByMark = new Map([
+  ['fffe', 'utf-16le'],
+  ['feff', 'utf-16be'],
+]);
+
 function decodeUnicode(bytes: Buffer): string {
-  // UTF-16 starts with a byte order mark, or else with a character of which one byte is zero.
-  const start = bytes.length % 2 === 0 ? bytes.toString('hex', 0, 2) : '';
-  if (/^(fffe|..00)$/.test(start)) return bytes.toString('utf16le');
-  if (/^(feff|00..)$/.test(start)) return Buffer.from(bytes).swap16().toString('utf16le');
-  return decodeLosslessly(bytes);
+  const encoding = encodingsByMark.get(bytes.toString('hex', 0, 2));
+  if (encoding === undefined) return decodeLosslessly(bytes);
+  // What the decoder could not read becomes a character that `undecodedByte` finds.
+  return new TextDecoder(encoding).decode(bytes).replaceAll('\uFFFD', '\uDCFF');
 }
 
 /** Matches what `decodeSavedText` leaves of bytes that are not text. */

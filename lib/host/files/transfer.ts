@@ -48,7 +48,7 @@ export function readSmallFile(
     if (!stat.isFile()) return { problem: 'is not a file' };
     if (stat.size > maxBytes) return { problem: `is larger than the limit of ${formatSize(maxBytes)}` };
     const text = decodeSavedText(readFileSync(path));
-    return text.includes('\0') ? { problem: 'is not text in UTF-8 or UTF-16' } : { text };
+    return text.includes('\0') ? { problem: 'is not text in UTF-8, or in UTF-16 with a byte order mark' } : { text };
   } catch (error) {
     return { problem: explainReadError(error) };
   }

@@ -3,7 +3,6 @@
 import {
   accessSync,
   chmodSync,
-  closeSync,
   constants,
   copyFileSync,
   fsyncSync,
@@ -25,28 +24,20 @@ import {
 } from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { OperationalError } from '../processes/exec.ts';
-import { getErrorCode, withErrorPath } from '../system-error.ts';
+import { missingPathCodes, unlessErrorIn } from '../system-error.ts';
 import { readOrUndefined } from './bounded-read.ts';
+import { useHandle } from './disk.ts';
 import { decodeLosslessly, encodeLosslessly as raw } from './lossless-text.ts';
 
 const asBytes = { encoding: 'buffer' } as const;
 
-function unless<T>(codes: readonly string[], work: () => T): T | undefined {
-  try {
-    return work();
-  } catch (error) {
-    if (!codes.includes(getErrorCode(error) ?? '')) throw error;
-    return undefined;
-  }
-}
-
-const missing = ['ENOENT', 'ENOTDIR'];
-
 /** Follows no link. Returns undefined if the path is missing, and throws if that cannot be told. */
-export const findEntry = (path: string): Stats | undefined => unless(missing, () => lstatSync(raw(path)));
+export const findEntry = (path: string): Stats | undefined =>
+  unlessErrorIn(missingPathCodes, () => lstatSync(raw(path)));
 
 /** Like `findEntry`, but follows links. */
-export const findTarget = (path: string): Stats | undefined => unless(missing, () => statSync(raw(path)));
+export const findTarget = (path: string): Stats | undefined =>
+  unlessErrorIn(missingPathCodes, () => statSync(raw(path)));
 
 export const isLink = (path: string): boolean => findEntry(path)?.isSymbolicLink() === true;
 export const isPresent = (path: string): boolean => findTarget(path) !== undefined;
@@ -56,8 +47,11 @@ export const isOwned = (path: string): boolean => findTarget(path)?.uid === proc
 
 /** Asks for the real user, so it does not work within `asServiceUser`. */
 export function isWritable(path: string): boolean {
-  const isAllowed = (): boolean => (accessSync(raw(path), constants.W_OK), true);
-  return unless([...missing, 'EACCES', 'EPERM', 'EROFS'], isAllowed) ?? false;
+  const isAllowed = unlessErrorIn([...missingPathCodes, 'EACCES', 'EPERM', 'EROFS'], () => {
+    accessSync(raw(path), constants.W_OK);
+    return true;
+  });
+  return isAllowed === true;
 }
 
 /** Returns false also if one of the paths cannot be reached. */
@@ -75,7 +69,9 @@ export function readNames(directory: string): readonly string[] {
 export function listMatching(directory: string, pattern: RegExp | string = ''): readonly string[] {
   const matches = (name: string): boolean =>
     typeof pattern === 'string' ? name.startsWith(pattern) : pattern.test(name);
-  return (unless(missing, () => readNames(directory)) ?? []).filter(matches).map((name) => `${directory}/${name}`);
+  return (unlessErrorIn(missingPathCodes, () => readNames(directory)) ?? [])
+    .filter(matches)
+    .map((name) => `${directory}/${name}`);
 }
 
 export const readLink = (link: string): string => decodeLosslessly(readlinkSync(raw(link), asBytes));
@@ -88,15 +84,15 @@ export function readLinkTarget(link: string): string {
 
 /** Returns the path with all links resolved, also if parts of it are missing. */
 export function resolvePath(path: string): string {
-  const real = unless([...missing, 'EACCES'], () => realpathSync.native(raw(path), asBytes));
+  const real = unlessErrorIn([...missingPathCodes, 'EACCES'], () => realpathSync.native(raw(path), asBytes));
   if (real !== undefined) return decodeLosslessly(real);
-  if (unless(['EACCES'], () => isLink(path)) === true) return resolvePath(readLinkTarget(path));
+  if (unlessErrorIn(['EACCES'], () => isLink(path)) === true) return resolvePath(readLinkTarget(path));
   return join(resolvePath(dirname(path)), basename(path));
 }
 
 /** Returns the directory itself, or the nearest one above it that this user can see. */
 export function findNearestDirectory(path: string): string {
-  return unless(['EACCES'], () => leadsToDirectory(path)) === true ? path : findNearestDirectory(dirname(path));
+  return unlessErrorIn(['EACCES'], () => leadsToDirectory(path)) === true ? path : findNearestDirectory(dirname(path));
 }
 
 /** Returns the bytes that a user other than root may still write. */
@@ -107,20 +103,15 @@ export function readFreeBytes(directory: string): number {
 
 /** Returns the bytes that files take on the disk. What vanishes meanwhile, or cannot be read, counts as nothing. */
 export function measureTree(path: string): number {
-  const skipped = [...missing, 'EACCES'];
-  const entry = unless(skipped, () => lstatSync(raw(path)));
-  const names = entry?.isDirectory() === true ? (unless(skipped, () => readNames(path)) ?? []) : [];
+  const skipped = [...missingPathCodes, 'EACCES'];
+  const entry = unlessErrorIn(skipped, () => lstatSync(raw(path)));
+  const names = entry?.isDirectory() === true ? (unlessErrorIn(skipped, () => readNames(path)) ?? []) : [];
   return names.reduce((sum, name) => sum + measureTree(`${path}/${name}`), (entry?.blocks ?? 0) * 512);
 }
 
 /** Flushes a file or a directory to the disk. */
 export function flushPath(path: string, flags: number = constants.O_RDONLY): void {
-  const handle = openSync(raw(path), flags | constants.O_NONBLOCK | constants.O_NOCTTY, 0o600);
-  try {
-    withErrorPath(path, () => fsyncSync(handle));
-  } finally {
-    closeSync(handle);
-  }
+  useHandle(path, openSync(raw(path), flags | constants.O_NONBLOCK | constants.O_NOCTTY, 0o600), fsyncSync);
 }
 
 /** Creates an empty file if it is missing, so that it survives a crash. */
@@ -164,7 +155,7 @@ export function placeLink(link: string, target: string): void {
 
 /** Removes a file or a link, if it exists. Throws for a directory. */
 export function removeFile(path: string): void {
-  unless(missing, () => unlinkSync(raw(path)));
+  unlessErrorIn(missingPathCodes, () => unlinkSync(raw(path)));
 }
 
 export function removeIfEmpty(directory: string): void {

@@ -103,7 +103,8 @@ export function isNetwork(text: string): boolean {
 }
 
 export function isInNetwork(address: string, network: string): boolean {
-  const [inner, outer] = [parseAddressRange(address), parseAddressRange(network)];
+  const inner = parseAddressRange(address);
+  const outer = parseAddressRange(network);
   if (inner === undefined || inner.family !== outer?.family) return false;
   return outer.first <= inner.first && inner.last <= outer.last;
 }

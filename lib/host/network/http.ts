@@ -62,7 +62,8 @@ export function sendRequest(url: string, { timeoutMs, connectMs, json, tls }: Ht
       response.setEncoding('utf8').on('error', reject);
       response.on('data', (part: string) => {
         text += part;
-        if ((bytes += Buffer.byteLength(part)) > limits.httpAnswer.max)
+        bytes += Buffer.byteLength(part);
+        if (bytes > limits.httpAnswer.max)
           response.destroy(new Error(`the answer is larger than ${formatLimit(limits.httpAnswer)}`));
       });
       response.on('end', () =>

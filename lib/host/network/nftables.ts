@@ -58,8 +58,8 @@ export function buildOpenGateInput(port: number, forMs?: number): string {
 export const nftArgv = (commands: string, ...options: readonly string[]): Argv => ['nft', ...options, commands];
 
 /** The command that removes the gate's nftables table. The command exits with 1 if there is no such table. */
-export const removeGateArgv: Argv = ['nft', 'delete', 'table', ...gateTable.split(' ')] as unknown as Argv;
-export const listGateArgv: Argv = ['nft', '-j', 'list', 'table', ...gateTable.split(' ')] as unknown as Argv;
+export const removeGateArgv: Argv = ['nft', 'delete', 'table', 'inet', gateTableName];
+export const listGateArgv: Argv = ['nft', '-j', 'list', 'table', 'inet', gateTableName];
 
 export type GateState = 'open' | 'closed' | 'absent';
 

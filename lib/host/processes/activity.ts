@@ -1,5 +1,6 @@
 // Reads what a process is doing. proc_pid_io(5), proc_pid_status(5), proc_pid_fdinfo(5).
-import { constants, readdirSync, readlinkSync, statSync } from 'node:fs';
+import { constants, readdirSync, readlinkSync } from 'node:fs';
+import { isSameFile } from '../files/tree.ts';
 import { listPids, readProcessFile, type Process } from './processes.ts';
 import { readOrUndefined } from '../files/bounded-read.ts';
 
@@ -42,6 +43,7 @@ export function findFileWriter(files: readonly string[]): FileWriter | undefined
     for (const handle of readOrUndefined(() => readdirSync(`/proc/${pid}/fd`)) ?? []) {
       const link = `/proc/${pid}/fd/${handle}`;
       const file = readOrUndefined(() => readlinkSync(link)) ?? '';
+      // In a container, the same path leads to another file.
       if (files.includes(file) && isOpenForWriting(pid, handle) && isSameFile(link, file)) return { pid, file };
     }
   return undefined;
@@ -50,10 +52,4 @@ export function findFileWriter(files: readonly string[]): FileWriter | undefined
 function isOpenForWriting(pid: number, handle: string): boolean {
   const flags = /^flags:\s+([0-7]+)$/m.exec(readProcessFile(pid, `fdinfo/${handle}`))?.[1] ?? '0';
   return (parseInt(flags, 8) & (constants.O_WRONLY | constants.O_RDWR)) !== 0;
-}
-
-/** In a container, the same path leads to another file. */
-function isSameFile(...paths: readonly [string, string]): boolean {
-  const [one, other] = paths.map((path) => readOrUndefined(() => statSync(path)));
-  return one !== undefined && one.dev === other?.dev && one.ino === other.ino;
 }

@@ -1,7 +1,7 @@
 // Finds the executable that cfha installs on nodes: the running program if it is a Node.js single executable
 // application (SEA), otherwise dist/cfha.
 import { spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { addAbortListener, once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
 import { isSea } from 'node:sea';
@@ -44,14 +44,10 @@ export async function runOwnCommand(args: readonly string[], signal: AbortSignal
   signal.throwIfAborted();
   const child = spawn('/proc/self/exe', addOwnScript(args), { argv0: process.argv0, stdio: 'inherit' });
   // systemd and a terminal signal the child too, and a second signal would cut its clean-up short.
-  const end = (): void => void setTimeout(() => child.kill(), 3000).unref();
-  signal.addEventListener('abort', end);
+  using _ending = addAbortListener(signal, () => setTimeout(() => child.kill(), 3000).unref());
   // A child with another effective user also gets a SIGSTOP that is meant for that user's processes.
-  const waking = setInterval(() => child.kill('SIGCONT'), 2000);
-  const [code, killedBy] = (await once(child, 'exit').finally(() => {
-    clearInterval(waking);
-    signal.removeEventListener('abort', end);
-  })) as unknown[];
+  using _waking = setInterval(() => child.kill('SIGCONT'), 2000);
+  const [code, killedBy] = (await once(child, 'exit')) as unknown[];
   if (code !== 0) throw new OperationalError(`cfha ${args.join(' ')} has ended with ${String(code ?? killedBy)}`);
 }
 

@@ -21,7 +21,9 @@ export function findProcess(pid: number): Process | undefined {
  */
 export function parseProcessStat(pid: number, text: string): Process | undefined {
   const fields = splitProcessStat(text);
-  const [state, parent, startTicks] = [fields[0], Number(fields[1]), fields[19]];
+  const state = fields[0];
+  const parent = Number(fields[1]);
+  const startTicks = fields[19];
   return startTicks === undefined || state === 'Z' || state === 'X' || !Number.isInteger(parent)
     ? undefined
     : { pid, parent, startTicks };

@@ -28,7 +28,8 @@ function runQuietly(program: string, args: readonly string[]): string {
 
 /** A wrong "no" only costs a connection, because ssh itself decides whether to ask. */
 function isKnown(read: (key: string) => string): boolean {
-  const [host, port] = [read('hostname'), read('port')];
+  const host = read('hostname');
+  const port = read('port');
   const name = read('hostkeyalias') || (port === '22' ? host : `[${host}]:${port}`);
   const files = `${read('userknownhostsfile')} ${read('globalknownhostsfile')}`.split(' ');
   return files.some((file) => runQuietly('ssh-keygen', ['-F', name, '-f', file]) !== '');

@@ -1,5 +1,6 @@
 // Chooses the login for a host. A name in ssh_config may belong to another region's host, so that host must show the
 // file's address.
+import { addAbortListener } from 'node:events';
 import { monotonicMs } from '../clock.ts';
 import { isSameAddress } from '../network/address.ts';
 import { describeSshErrors, remoteArgv, sshCommand, sshFailureCode, type SshTarget } from './ssh.ts';
@@ -46,11 +47,9 @@ async function testLogin(
   const ssh = startConversation(sshCommand(login, locateControl(login), remote), {
     onLine: (line) => void addresses.push(/ inet6? ([^ /]+)/.exec(line)?.[1] ?? ''),
   });
-  const limit = setTimeout(ssh.abandon, 3 * getConnectMs(login));
-  signal.addEventListener('abort', ssh.abandon);
+  using _limit = setTimeout(ssh.abandon, 3 * getConnectMs(login));
+  using _closing = addAbortListener(signal, ssh.abandon);
   const code = (await ssh.end()) ?? sshFailureCode;
-  clearTimeout(limit);
-  signal.removeEventListener('abort', ssh.abandon);
   const hasAddress = addresses.some((one) => isSameAddress(one, address));
   if (hasAddress || (login.isPlain && code !== sshFailureCode)) return undefined;
   const says = code === 0 ? `that host does not have the address ${address}` : describeSshErrors(ssh.readErrors());

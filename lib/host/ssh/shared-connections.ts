@@ -1,4 +1,5 @@
 // Runs programs on other hosts. Each host has one ssh connection, which stays open while cfha runs.
+import { addAbortListener } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -32,11 +33,8 @@ export function openSshConnections(alive: KeepAlive): {
   const closed = new AbortController();
   const sockets = new Map<string, string>();
   // ssh's own name for a socket, %C, is the same for two hosts that differ only in their proxy.
-  const locateControl = (login: SshTarget): string => {
-    const path = sockets.get(describeLogin(login)) ?? join(folder, String(sockets.size));
-    sockets.set(describeLogin(login), path);
-    return path;
-  };
+  const locateControl = (login: SshTarget): string =>
+    sockets.getOrInsert(describeLogin(login), join(folder, String(sockets.size)));
   const leave = (socket: string) =>
     localExec({ argv: ['ssh', '-F', '/dev/null', '-S', socket, '-O', 'exit', 'host'], env: readSshEnvironment() });
   return {
@@ -61,11 +59,12 @@ type Chooser = () => Promise<LoginChoice>;
 /** A host that was down may have returned at the next command. */
 function keepSuccess(choose: Chooser): Chooser {
   let choice: Promise<LoginChoice> | undefined;
-  return () =>
-    (choice ??= choose().then((login) => {
-      if ('problem' in login) choice = undefined;
-      return login;
-    }));
+  return async () => {
+    choice ??= choose();
+    const login = await choice;
+    if ('problem' in login) choice = undefined;
+    return login;
+  };
 }
 
 function connect(choose: Chooser, wrap: (login: SshTarget, command: Invocation) => Invocation): SshConnection {
@@ -89,9 +88,8 @@ function connect(choose: Chooser, wrap: (login: SshTarget, command: Invocation) 
   };
 }
 
-function chooseUntil(choose: Chooser, signal: AbortSignal | undefined): Promise<LoginChoice | undefined> {
+async function chooseUntil(choose: Chooser, signal: AbortSignal | undefined): Promise<LoginChoice | undefined> {
   const late = Promise.withResolvers<undefined>();
-  const giveUp = (): void => late.resolve(undefined);
-  signal?.addEventListener('abort', giveUp);
-  return Promise.race([choose(), late.promise]).finally(() => signal?.removeEventListener('abort', giveUp));
+  using _ = signal && addAbortListener(signal, () => late.resolve(undefined));
+  return await Promise.race([choose(), late.promise]);
 }

@@ -28,12 +28,8 @@ export async function replaceFileInBackground(file: string, text: string): Promi
  */
 export async function testWriteBeside(file: string): Promise<void> {
   await (await repeatIfDenied(() => open(file, 'r+'))).close();
-  const handle = await repeatIfDenied(() => open(`${file}.test`, 'w', 0o600));
-  try {
-    await repeatIfDenied(() => rm(`${file}.test`));
-    await handle.writeFile(Buffer.alloc(4096, 'test'));
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
+  await using handle = await repeatIfDenied(() => open(`${file}.test`, 'w', 0o600));
+  await repeatIfDenied(() => rm(`${file}.test`));
+  await handle.writeFile(Buffer.alloc(4096, 'test'));
+  await handle.sync();
 }

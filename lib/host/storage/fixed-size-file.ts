@@ -2,7 +2,7 @@
 // within asServiceUser.
 import { closeSync, constants, fchmodSync, fstatSync, fsyncSync, openSync, writeFileSync, writeSync } from 'node:fs';
 import { OperationalError } from '../processes/exec.ts';
-import { deleteFile, renameFile } from '../files/disk.ts';
+import { deleteFile, renameFile, useHandle } from '../files/disk.ts';
 
 const { O_WRONLY, O_CREAT, O_EXCL, O_DSYNC, O_NOFOLLOW, O_NONBLOCK, O_NOCTTY } = constants;
 
@@ -28,12 +28,9 @@ export function createZeroedFile({ path, size }: SizedFile, part: string, mode: 
 
 /** Returns when the bytes are on the disk. Throws unless the path has a regular file of that size. */
 export function overwriteRange({ path, size }: SizedFile, offset: number, bytes: Buffer): void {
-  const handle = openSync(path, O_WRONLY | O_DSYNC | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY);
-  try {
+  useHandle(path, openSync(path, O_WRONLY | O_DSYNC | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY), (handle) => {
     const found = fstatSync(handle);
     if (!found.isFile() || found.size !== size) throw new OperationalError(`${path} is no file of ${size} bytes`);
     for (let done = 0; done < bytes.length;) done += writeSync(handle, bytes, done, bytes.length - done, offset + done);
-  } finally {
-    closeSync(handle);
-  }
+  });
 }

@@ -4,7 +4,7 @@ import { access, readdir, open } from 'node:fs/promises';
 import { monotonicMs } from '../clock.ts';
 import { noticeSeconds, type StorageCondition } from './storage-condition.ts';
 import type { WriteCounter } from './write-counter.ts';
-import { ignoreMissing } from '../system-error.ts';
+import { getErrorCode, ignoreMissing } from '../system-error.ts';
 
 export type OwnStorage = {
   /** Tests each directory once. Returns only when the storage has answered, so a hang costs one thread. */
@@ -23,18 +23,14 @@ type Wait = { readonly path: string; readonly startMs: number; progressMs: numbe
  * directory's device. Every call runs in a thread of the pool, so a hang leaves the event loop free. /
  */
 async function flushDirectory(path: string): Promise<bigint> {
-  const handle = await open(path, constants.O_RDONLY | constants.O_DIRECTORY);
-  try {
-    const { dev, mtime } = await handle.stat({ bigint: true });
-    await handle.utimes(new Date(), mtime);
-    await handle.sync().catch((error: unknown) => {
-      // Some network file systems cannot flush a directory. The file server has confirmed the change of the time.
-      if ((error as NodeJS.ErrnoException).code !== 'EINVAL') throw error;
-    });
-    return dev;
-  } finally {
-    await handle.close();
-  }
+  await using handle = await open(path, constants.O_RDONLY | constants.O_DIRECTORY);
+  const { dev, mtime } = await handle.stat({ bigint: true });
+  await handle.utimes(new Date(), mtime);
+  await handle.sync().catch((error: unknown) => {
+    // Some network file systems cannot flush a directory. The file server has confirmed the change of the time.
+    if (getErrorCode(error) !== 'EINVAL') throw error;
+  });
+  return dev;
 }
 
 export function watchOwnStorage(
@@ -45,7 +41,8 @@ export function watchOwnStorage(
   const devices = new Map<string, bigint | undefined>();
   let wait: Wait | undefined;
   let last: StorageCondition = { state: 'idle', seconds: 0, detail: '' };
-  let [troubleMs, passedMs] = [readClockMs(), 0];
+  let troubleMs = readClockMs();
+  let passedMs = 0;
 
   const count = (path: string): string | undefined => {
     const device = devices.get(path);
@@ -64,8 +61,10 @@ export function watchOwnStorage(
     return 'works';
   };
   const judgeWait = (present: Wait): StorageCondition => {
-    const [nowMs, writes] = [readClockMs(), count(present.path)];
-    if (writes !== present.writes) [present.writes, present.progressMs] = [writes, nowMs];
+    const nowMs = readClockMs();
+    const writes = count(present.path);
+    if (writes !== present.writes) present.progressMs = nowMs;
+    present.writes = writes;
     const secondsSince = (ms: number): number => Math.floor((nowMs - ms) / 1000);
     if (secondsSince(present.startMs) < noticeSeconds) return last;
     troubleMs = nowMs;

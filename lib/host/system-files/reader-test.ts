@@ -2,8 +2,8 @@
 // nothing.
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
-import { createTemporaryDirectory, listPaths, removeOwnDirectory } from '../files/directories.ts';
-import { exists, isDirectory, makeDirectory, readText, replaceFile } from '../files/disk.ts';
+import { listPaths, withScratchDirectory } from '../files/directories.ts';
+import { exists, isDirectory, makeDirectory, readText, replaceFile, setOwnerAndMode } from '../files/disk.ts';
 import { getOwnIdentity } from '../identity.ts';
 import { defineNodeCall } from '../node-calls/call.ts';
 import { OperationalError, programPath, type Argv, type Exec } from '../processes/exec.ts';
@@ -123,9 +123,8 @@ export const hasText = ({ path, text }: SystemFile): boolean => readText(path) =
  */
 export async function findFileRefusal(inputs: readonly ReaderInput[], exec: Exec): Promise<string | undefined> {
   const files = inputs.filter((file) => !hasText(file));
-  // TMPDIR is not used, because pam_tmpdir sets it to a directory that only root can enter.
-  const stage = createTemporaryDirectory(join('/tmp', 'cfha-test.'), { ...getOwnIdentity(), mode: 0o755 });
-  try {
+  return withScratchDirectory('cfha-test.', async (stage) => {
+    setOwnerAndMode(stage, { ...getOwnIdentity(), mode: 0o755 });
     const complaints: string[] = [];
     // Several readers may test their texts under one path.
     for (const file of files) {
@@ -137,18 +136,15 @@ export async function findFileRefusal(inputs: readonly ReaderInput[], exec: Exec
     if (complaints.length === 0) return undefined;
     const lines = complaints.join('\n').replaceAll(stage, '').split('\n').slice(0, 5);
     return ['a new file is refused by the program that reads it, so none was written:', ...lines].join('\n');
-  } finally {
-    removeOwnDirectory(stage);
-  }
+  });
 }
 
 export const testFilesCall = defineNodeCall({
   name: 'test-files',
   request: z.array(z.object({ reader: z.enum(readerNames), path: z.string(), text: z.string() })).readonly(),
-  answer: z.null(),
+  answer: z.void(),
   run: async (inputs, { exec }) => {
     const refusal = await findFileRefusal(inputs, exec);
     if (refusal !== undefined) throw new OperationalError(refusal);
-    return null;
   },
 });

@@ -31,7 +31,9 @@ const databasesSql = `select d.oid, datname, datallowconn, datistemplate, xmax::
  */
 export async function listDatabaseStates(data: string): Promise<readonly DatabaseState[]> {
   return (await queryServer(data, databasesSql)).map((row) => {
-    const [isInvalid, missing, xmax] = [readBoolean(row, 'invalid'), readText(row, 'missing'), readCount(row, 'xmax')];
+    const isInvalid = readBoolean(row, 'invalid');
+    const missing = readText(row, 'missing');
+    const xmax = readCount(row, 'xmax');
     const isDropUnderWay = (isInvalid || missing !== '') && xmax !== 0 && !hasEnded(data, xmax);
     const isDropped = isInvalid || isDropUnderWay;
     return {

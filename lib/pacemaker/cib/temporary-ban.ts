@@ -1,6 +1,7 @@
 // Builds the commands for location constraints that expire by themselves.
 import type { Argv } from '../../host/processes/exec.ts';
 import { selectPromotedRoleName } from '../dialect.ts';
+import { formatCibTime } from './pause.ts';
 import type { View } from './region-view.ts';
 
 type TemporaryBan = {
@@ -18,7 +19,7 @@ type TemporaryBan = {
  * Pacemaker 2.1.5 would ignore the role.
  */
 export function createBanArgv({ clone, featureSet }: View, { id, operation, node, role, until }: TemporaryBan): Argv {
-  const last = `${until.toISOString().slice(0, 19).replace('T', ' ')}Z`;
+  const last = formatCibTime(until.getTime());
   const roleAttribute = role === undefined ? '' : ` role="${selectPromotedRoleName(featureSet)}"`;
   const rule = `<rule id="${id}-rule"${roleAttribute} score="-INFINITY" boolean-op="and"><expression id="${id}-node" attribute="#uname" operation="${operation}" value="${node}"/><date_expression id="${id}-until" operation="lt" end="${last}"/></rule>`;
   const xml = `<rsc_location id="${id}" rsc="${clone}">${rule}</rsc_location>`;

@@ -22,7 +22,8 @@ export function parseXmlDocument(text: string): Element {
     .on('end', (root: Parsed | null) => roots.push(root))
     .on('error', (error: Error) => errors.push(error))
     .parseString(text);
-  const [[root], [error]] = [roots, errors];
+  const root = roots[0];
+  const error = errors[0];
   if (error !== undefined) throw new OperationalError(`invalid XML: ${error.message.replaceAll('\n', '; ')}`);
   if (root == null || roots.length > 1) throw new OperationalError('invalid XML: expected one root element');
   return toElement(root);

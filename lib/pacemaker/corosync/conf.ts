@@ -149,7 +149,8 @@ const textKeyPattern = /name$|^host$/;
 
 function parseEntry(line: string): [string, string] {
   const colon = line.indexOf(':');
-  const [key, value] = [trimBlanks(line.slice(0, colon)), trimBlanks(line.slice(colon + 1))];
+  const key = trimBlanks(line.slice(0, colon));
+  const value = trimBlanks(line.slice(colon + 1));
   return [key, /^\+?\d+$/.test(value) && !textKeyPattern.test(key) ? String(BigInt(value)) : value];
 }
 

@@ -58,7 +58,8 @@ function parseFenceEvents(text: string): readonly Values[] {
 
 function readFenceEvent(values: Values): FenceEvent {
   const text = (name: string): string => getOwn(values, name) ?? '';
-  const [status, ended] = [text('status'), Date.parse(text('completed'))];
+  const status = text('status');
+  const ended = Date.parse(text('completed'));
   return {
     action: text('action'),
     target: text('target'),

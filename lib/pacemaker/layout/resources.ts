@@ -30,7 +30,8 @@ function listMembers(owner: Element | undefined, around: Containers): readonly P
 }
 
 function readContainer(element: Element): Containers {
-  const [id, meta] = [getElementId(element), readNvpairs(children(element, 'meta_attributes'))];
+  const id = getElementId(element);
+  const meta = readNvpairs(children(element, 'meta_attributes'));
   if (element.name === 'group') return { group: id, groupMeta: meta };
   if (element.name === 'master') return { clone: { id, meta: { promotable: 'true', ...addPresentNames(meta) } } };
   return element.name === 'clone' ? { clone: { id, meta: addPresentNames(meta) } } : {};

@@ -62,7 +62,8 @@ export function describeSkippedTable({ name, database, command, error }: Skipped
   return `cfha runs no ${command.toUpperCase()} of ${name} in ${database}, because ${cause}`;
 }
 
-const [maxCrashes, maxSkipped] = [2, 20];
+const maxCrashes = 2;
+const maxSkipped = 20;
 
 /**
  * True if no further table may be tried. A faulty extension would crash the server once for each table that uses it.

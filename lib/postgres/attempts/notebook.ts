@@ -78,7 +78,8 @@ export async function openNotebook(
         interrupted !== undefined && isSameTable(table, interrupted) ? interrupted.interruptions + 1 : 0;
       if (interruptions > 0) interrupted = undefined;
       await write({ ...note, started: { ...table, interruptions } });
-      await (witness ??= session.query(formatWitnessSql(work)));
+      witness ??= session.query(formatWitnessSql(work));
+      await witness;
       return waitForStandbys(session, signal);
     },
     end: (error) => {

@@ -79,7 +79,8 @@ async function restoreUntilDone(
     tenure.checkpointer = findProcess(result.checkpointer);
     return tenure.checkpointer === undefined ? 'count' : findWorkLeft(work, before, result);
   };
-  let [pauseMs, backOffMs] = [delayMs, retryMs];
+  let pauseMs = delayMs;
+  let backOffMs = retryMs;
   for (let work: Work | undefined = 'count'; work !== undefined;) {
     let mayHurry = false;
     try {

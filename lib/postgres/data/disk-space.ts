@@ -31,6 +31,7 @@ export function findBaseBackupObstacle({ bytes, freeBytes, obstacle }: BaseBacku
  */
 export function findLackOfRoom(directory: string, bytes: number): string | undefined {
   const { bavail, bsize } = statfsSync(directory);
-  const [needed, free] = [bytes + 16 * 1024 * 1024, bavail * bsize];
+  const needed = bytes + 16 * 1024 * 1024;
+  const free = bavail * bsize;
   return free >= needed ? undefined : `${needed} bytes are needed in ${directory}, ${free} are free`;
 }

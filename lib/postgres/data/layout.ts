@@ -55,7 +55,8 @@ export function describeStorage({ data, tablespaces, walLink, mountTable }: Stor
  */
 export function readStorage(pgdata: string): Storage {
   const data = isMissing(pgdata) ? resolve(pgdata) : realpathSync(pgdata);
-  const [links, wal] = [join(data, 'pg_tblspc'), join(data, 'pg_wal')];
+  const links = join(data, 'pg_tblspc');
+  const wal = join(data, 'pg_wal');
   const oids = isMissing(links) ? [] : readdirSync(links).filter((name) => /^\d+$/.test(name));
   const target = readLinkTarget(wal);
   return describeStorage({

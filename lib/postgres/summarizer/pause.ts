@@ -115,8 +115,10 @@ function addPauseLine(cause: PauseCause, directory: DataDirectory): void {
 function removePauseLines({ text, truncate, overwrite }: EditedFile): void {
   let size = text.length;
   for (const { start, end } of locatePauseLines(text))
-    if (end === size) truncate((size = start));
-    else overwrite(start, '#');
+    if (end === size) {
+      truncate(start);
+      size = start;
+    } else overwrite(start, '#');
 }
 
 /** ALTER SYSTEM replaces the file, and no edit may undo that. */

@@ -47,7 +47,8 @@ export function measureWalSpan(names: readonly string[]): WalSpan | undefined {
   const files = names.flatMap((name) => parseWalName(name) ?? []);
   const segments = files.flatMap((file) => (file.kind === 'segment' ? [file] : []));
   const places = segments.map(({ place }) => place).toSorted();
-  const [oldest, newest] = [places.at(0), places.at(-1)];
+  const oldest = places.at(0);
+  const newest = places.at(-1);
   if (oldest === undefined || newest === undefined) return undefined;
   const latest = files.reduce((most, { timeline }) => Math.max(most, timeline), 0);
   return { oldest, newest, hasEarlierTimeline: segments.some(({ timeline }) => timeline < latest) };

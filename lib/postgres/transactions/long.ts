@@ -12,7 +12,9 @@ export type TransactionOptions = { readonly waitForTransactions?: number | undef
 const longSeconds = 2;
 /** A transaction that begins during the wait counts from this age. With less, a busy server would never be ready. */
 const latecomerSeconds = 10;
-const [pollMs, reportMs, maxNamed] = [500, 5000, 5];
+const pollMs = 500;
+const reportMs = 5000;
+const maxNamed = 5;
 
 export type TransactionNotes = {
   readonly warnings?: readonly string[];
@@ -89,8 +91,8 @@ function watchAwaitedTransactions(ask: AskPrimary): () => Promise<readonly OpenT
   let first: ReadonlySet<string> | undefined;
   return async () => {
     const open = await list();
-    const ids = (first ??= new Set(open.map(({ id }) => id)));
-    return open.filter(({ id, seconds }) => ids.has(id) || seconds >= latecomerSeconds);
+    first ??= new Set(open.map(({ id }) => id));
+    return open.filter(({ id, seconds }) => first?.has(id) === true || seconds >= latecomerSeconds);
   };
 }
 

@@ -140,11 +140,13 @@ type LastSharedTimeline = { readonly mine: WalSpan; readonly yours: WalSpan; rea
 
 /** Returns the last timeline that both servers have; undefined if they have none in common. */
 function findLastSharedTimeline(local: TimelineHistory, other: TimelineHistory): LastSharedTimeline | undefined {
-  const [ours, theirs] = [listTimelineSpans(local), listTimelineSpans(other)];
+  const ours = listTimelineSpans(local);
+  const theirs = listTimelineSpans(other);
   const last = ours.findLastIndex((_, n) =>
     ours.slice(0, n + 1).every((one, m) => hasSameTimelineAndStart(one, theirs[m])),
   );
-  const [mine, yours] = [ours[last], theirs[last]];
+  const mine = ours[last];
+  const yours = theirs[last];
   if (local.systemId !== other.systemId || mine === undefined || yours === undefined) return undefined;
   return { mine, yours, ends: { ours: last === ours.length - 1, theirs: last === theirs.length - 1 } };
 }

@@ -92,7 +92,8 @@ export function parseLastRecordEnd({ stdout, failure }: Result, form: WalFormat)
  * header has 40 bytes in the first page of a segment, and 24 in the others (xlog_internal.h).
  */
 export function calculateRecordEnd(start: Lsn, length: number, { segmentBytes, blockBytes }: WalFormat): Lsn {
-  const [block, segment] = [BigInt(blockBytes), BigInt(segmentBytes)];
+  const block = BigInt(blockBytes);
+  const segment = BigInt(segmentBytes);
   let at = start;
   let left = BigInt(length);
   for (let room = block - (at % block); left > room; room = block - (at % block)) {

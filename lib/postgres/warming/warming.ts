@@ -41,7 +41,8 @@ export function writePageList(superuser: ConnectionTarget, log?: (line: string) 
 }
 
 /** Small parts keep the process responsive. The limit suffices for 250 GB of buffers. */
-const [partBytes, maxListBytes] = [256 * 1024, 1024 ** 3];
+const partBytes = 256 * 1024;
+const maxListBytes = 1024 ** 3;
 
 const listSql = `select coalesce((pg_stat_file('autoprewarm.blocks', true)).size, 0)::float8 as bytes,
  (select setting::int from pg_settings where name = 'segment_size') as pages`;
@@ -69,12 +70,14 @@ const linePattern = /^(\d{1,10}),(\d{1,10}),(\d{1,10}),([012]),(\d{1,10})$/gm;
 const forkSuffixes = ['', '_fsm', '_vm'];
 const maxRangePages = 32;
 /** Enough for terabytes of tables. Further files are left out. */
-const [maxBitmapBytes, maxFiles] = [64 * 1024 ** 2, 200_000];
+const maxBitmapBytes = 64 * 1024 ** 2;
+const maxFiles = 200_000;
 
 /** `segmentPages`: the pages in a full file. */
 export function createPageSet(segmentPages: number): PageSet {
   const bitmaps = new Map<string, Uint8Array>();
-  let [rest, bytes] = ['', 0];
+  let rest = '';
+  let bytes = 0;
   const mark = (key: string, page: number): void => {
     let bits = bitmaps.get(key) ?? new Uint8Array();
     const at = page >> 3;
@@ -83,7 +86,8 @@ export function createPageSet(segmentPages: number): PageSet {
       const grown = new Uint8Array(2 ** Math.ceil(Math.log2(at + 1)));
       grown.set(bits);
       bytes += grown.length - bits.length;
-      bitmaps.set(key, (bits = grown));
+      bits = grown;
+      bitmaps.set(key, bits);
     }
     bits[at] = (bits[at] ?? 0) | (1 << (page & 7));
   };

@@ -67,7 +67,8 @@ export function createAuthRestrictedRunner(options: AuthRestrictionOptions): Aut
       const first = relayed === undefined ? await run(argv, file) : undefined;
       if (first !== undefined && !hasRejectedRequireAuth(first))
         return expectPassword(expectPermittedMethod(first, options), options);
-      const { file: other, relays } = await (relayed ??= openRelays(options));
+      relayed ??= openRelays(options);
+      const { file: other, relays } = await relayed;
       const result = await run(argv, other);
       const refusal = relays.map((one) => one.refusal()).find((why) => why !== undefined);
       if (refusal !== undefined) throw new OperationalError(refusal);

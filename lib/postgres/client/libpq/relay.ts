@@ -1,7 +1,8 @@
 // Relays the connection between a server and a program with a libpq older than 16. Such a libpq answers every password
 // request, even one for clear text. The relay listens on a Unix socket in a directory of the program's user, and checks
 // the server's requests (docs/decisions/0020).
-import { createConnection, createServer, type Server, type Socket } from 'node:net';
+import { once } from 'node:events';
+import { createConnection, createServer, type Socket } from 'node:net';
 import type { SecureContextOptions, TLSSocket } from 'node:tls';
 import type { User } from '../../../host/identity.ts';
 import { asServiceUser } from '../../../host/files/as-owner.ts';
@@ -46,7 +47,8 @@ export async function openRelay({ path, user, to, passwords }: RelayOptions): Pr
     client.on('error', () => undefined).once('close', () => sockets.delete(client));
     void relayConnection(client, to, passwords).then((why) => (refusal ??= why));
   });
-  await listenOnSocket(server, path, user);
+  asServiceUser(user, () => void server.listen(path));
+  await once(server, 'listening');
   return {
     refusal: () => refusal,
     close: () => {
@@ -54,13 +56,6 @@ export async function openRelay({ path, user, to, passwords }: RelayOptions): Pr
       sockets.forEach((socket) => socket.destroy());
     },
   };
-}
-
-function listenOnSocket(server: Server, path: string, user: User): Promise<void> {
-  return new Promise((resolve, reject) => {
-    server.once('error', reject).once('listening', resolve);
-    asServiceUser(user, () => void server.listen(path));
-  });
 }
 
 /**
@@ -162,7 +157,8 @@ function forwardAuthentication(
     };
     server.once('close', () => end());
     server.on('data', function first(data: Buffer): void {
-      const problem = (bytes += data.length) > maxBytesBeforeLogin ? excessDataProblem : reader.read(data);
+      bytes += data.length;
+      const problem = bytes > maxBytesBeforeLogin ? excessDataProblem : reader.read(data);
       if (problem !== undefined)
         return end('insecure' in problem ? formatAuthRefusal(where, problem.insecure, passwords) : problem.unreadable);
       client.write(isEncrypted ? offer.take(data) : data);

@@ -61,7 +61,7 @@ export async function withServiceClient<T>(
             argv: asUserArgv(user, addPsqlMemoryLimit(program)),
             env: all,
             cwd: folder,
-            maxOutputChars: maxOutputChars,
+            maxOutputChars,
             ...options,
           });
         }),
@@ -112,7 +112,8 @@ function removeAbandonedFolders(prefix: string, user: User): void {
  * it.
  */
 function findAbandonedFolders(prefix: string): readonly string[] {
-  const [folder, beginning] = [dirname(prefix), basename(prefix)];
+  const folder = dirname(prefix);
+  const beginning = basename(prefix);
   const isAbandoned = (name: string): boolean => {
     const creator = name.startsWith(beginning) ? /^\d+(?=-)/.exec(name.slice(beginning.length)) : null;
     return creator !== null && !isPidInUse(Number(creator[0]));

@@ -106,12 +106,14 @@ export async function appendWal(
   fetch: (request: WalRequest) => AsyncIterable<Buffer>,
 ): Promise<number> {
   const { request, overlap, end } = asServiceUser(standby.user, () => prepareRequest(standby));
-  let [position, added] = [0, 0];
+  let position = 0;
+  let added = 0;
   for await (const chunk of joinPieces(fetch(request))) {
     const known = overlap.subarray(position, position + chunk.length);
     if (!known.equals(chunk.subarray(0, known.length)))
       throw new OperationalError(`its WAL before ${formatLsn(end)} differs from this node’s`);
-    const [fresh, at] = [chunk.subarray(known.length), request.from + BigInt(position + known.length)];
+    const fresh = chunk.subarray(known.length);
+    const at = request.from + BigInt(position + known.length);
     asServiceUser(standby.user, () => writeWal(fresh, at, { request, standby }));
     const last = fresh.findLastIndex((byte) => byte !== 0);
     if (last >= 0) added = Number(at - end) + last + 1;

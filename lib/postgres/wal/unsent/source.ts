@@ -10,7 +10,8 @@ import { listStatusFiles, locateSegment, type WalOwner, type WalRequest } from '
 const chunkBytes = 1024 ** 2;
 const pageBytes = Number(walPageBytes);
 /** The places of xlp_tli and xlp_pageaddr in XLogPageHeaderData. */
-const [timelineOffset, addressOffset] = [4, 8];
+const timelineOffset = 4;
+const addressOffset = 8;
 
 /**
  * Returns the timeline of a segment's first page; undefined for a file that has zeros, or the pages of an earlier

@@ -103,7 +103,7 @@ const names = [
 ];
 
 /** Makes an edit with the rights that its command asks for, but in this process: hundreds of processes take minutes. */
-function tryEdit<Request>(edit: NodeCall<Request, null>, request: Request): void {
+function tryEdit<Request>(edit: NodeCall<Request, unknown>, request: Request): void {
   expect(buildSettingsEdit(edit, request, user).run.slice(-2)).toEqual([edit.name, user]);
   try {
     void asServiceUser({ name: user, uid, gid: uid, home }, () =>

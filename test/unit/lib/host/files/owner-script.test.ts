@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { writeFileArgv } from '../../../../../lib/host/files/transfer.ts';
 import { localExec } from '../../../../../lib/host/processes/spawn.ts';
-import { ownerScriptArgv, ownerShellFunctions, rootScriptArgv } from '../../../../../lib/host/files/owner-script.ts';
+import { ownerShellFunctions, rootScriptArgv } from '../../../../../lib/host/files/owner-script.ts';
 import { isRootControlledPath } from '../../../../../lib/host/files/as-owner.ts';
 import { isRoot } from '../../../service-user.ts';
 import { asRoot } from '../../../skipping.ts';
@@ -82,18 +82,20 @@ describe('the shell tells places apart as service-files.ts does', () => {
 });
 
 describe('a program at a place', () => {
+  const asOwnerArgv = (path: string, program: string, words: readonly string[]) =>
+    rootScriptArgv('as_owner "$@"', ['test', path, user, 'sh', '-euc', program, ...words]);
+
   asRoot.it('runs as root in root’s own place and as the user elsewhere, with its words as they are', async () => {
     const words = ['show', '$(id)', "it's", 'a  b', ''] as const;
     const program = 'id -u; printf "%s|" "$@"';
-    const at = async (path: string) =>
-      (await localExec({ argv: ownerScriptArgv({ path, user }, program, words) })).stdout;
+    const at = async (path: string) => (await localExec({ argv: asOwnerArgv(path, program, words) })).stdout;
     expect(await at(join(folder, 'file'))).toBe("0\n$(id)|it's|a  b||");
     expect(await at(join(theirs, 'file'))).toBe("65534\n$(id)|it's|a  b||");
   });
 
   asRoot.it('has the user’s groups alone', async () => {
     const { stdout } = await localExec({
-      argv: ownerScriptArgv({ path: join(theirs, 'x'), user }, 'id -G', ['groups']),
+      argv: asOwnerArgv(join(theirs, 'x'), 'id -G', ['groups']),
     });
     expect(stdout.trim()).toBe('65534');
   });

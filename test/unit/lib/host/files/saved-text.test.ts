@@ -23,9 +23,18 @@ const editors: Readonly<Record<string, (text: string) => string | Buffer>> = {
   CRLF: (text) => text.replaceAll('\n', '\r\n'),
   CR: (text) => text.replaceAll('\n', '\r'),
   'UTF-16': (text) => Buffer.from(`\uFEFF${text}`, 'utf16le'),
-  'big-endian UTF-16 without a mark': (text) => Buffer.from(text, 'utf16le').swap16(),
+  'big-endian UTF-16': (text) => Buffer.from(`\uFEFF${text}`, 'utf16le').swap16(),
   'Latin-1': (text) => Buffer.from(text, 'latin1'),
 };
+
+it('UTF-16 is not guessed without its mark, and a file that is cut within a character is refused', () => {
+  expect(readExactFile(save(Buffer.from('a: 1', 'utf16le')))).toEqual({
+    problem: expect.stringContaining('byte order mark'),
+  });
+  expect(readExactFile(save(Buffer.from('\uFEFFa: 1', 'utf16le').subarray(0, -1)))).toEqual({
+    problem: expect.stringContaining('line 1'),
+  });
+});
 
 describe.each(Object.entries(editors))('saved with %s', (_, encode) => {
   const reread = (text: string): string => readSavedText(save(encode(text))) ?? '';
