@@ -1,4 +1,5 @@
 // Takes the steps of `cfha migrate`, and restores the old agent after a refusal or Ctrl-C.
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Report } from '../lib/command/plan.ts';
 import {
   classifyAgent,
@@ -181,7 +182,7 @@ function stepArgv(step: MigrationStep, resource: string, files: AdoptionCibFiles
 /** Runs the command of a step. If `argv` is undefined, the function waits for one poll interval instead. */
 async function performStep(argv: Argv | undefined, exec: Exec): Promise<void> {
   if (argv === undefined) {
-    await new Promise((resolve) => setTimeout(resolve, pollIntervalMs));
+    await sleep(pollIntervalMs);
     return;
   }
   const { code, stderr, failure } = await exec({ argv, timeoutMs: 60_000 });

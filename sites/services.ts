@@ -1,5 +1,6 @@
 // The systemd services on the hosts of a pair. `cfha sites watch` monitors both sites and fails over. The voter votes
 // on which site may accept clients. A third service creates the gate, and the guard keeps the barrier.
+import { setTimeout as sleep } from 'node:timers/promises';
 import { runReportingErrors } from '../lib/host/terminal.ts';
 import { rejoinSiteIfDue } from './commands/rejoin.ts';
 import { restoreGate } from './gate/gate.ts';
@@ -74,7 +75,7 @@ export async function serveVoterUntilStopped(
     );
   const log = (text: string): void => terminal.err(`${text}\n`);
   const server = await serveVoterWhenAddressExists({ ...voter, file: voterFile, log }, record, terminal.stopping);
-  while (!terminal.stopping()) await new Promise((resolve) => setTimeout(resolve, 100));
+  while (!terminal.stopping()) await sleep(100);
   server?.close();
   return 0;
 }

@@ -27,7 +27,7 @@ import {
   runAsPostgres,
   runOn,
   throwIfFailed,
-  waitUntil,
+  waitForState,
   type ConnectedRegion,
   type Installation,
 } from './region.ts';
@@ -61,7 +61,9 @@ export function createRegionStopStep(region: ConnectedRegion, on: string): Step 
     const view = await readView(region);
     expectOnlineAndUnpaused(view);
     await runOn(region, on, disableCloneArgv(view));
-    await waitUntil(region, 'PostgreSQL is stopped on all nodes', async () => isRegionStopped(await readView(region)));
+    await waitForState(region, 'PostgreSQL is stopped on all nodes', async () =>
+      isRegionStopped(await readView(region)),
+    );
   });
 }
 
@@ -89,7 +91,7 @@ export function createRegionStartStep(region: ConnectedRegion, on: string): Step
     const before = await readView(region);
     const candidates = listPromotableNodes(before).filter(({ online, standby }) => online && !standby);
     await runOn(region, on, enableCloneArgv(before));
-    await waitUntil(region, 'a node is the primary and clients can connect', async () => {
+    await waitForState(region, 'a node is the primary and clients can connect', async () => {
       const view = await readView(region);
       throwIfFailed(joinIfAllFailed(candidates.map(({ name }) => findFailedStart(view, before, name))));
       const isServing = isPrimary(view, findPrimaryNode(view)) && (view.vip === undefined || view.vip.on !== undefined);
@@ -223,7 +225,7 @@ async function cloneNode(region: ConnectedRegion, node: string): Promise<void> {
     await runOn(region, node, setAttributeArgv(before, node, ['rejoinConsent', 'clone']));
   await runOn(region, node, cleanupArgv(before, node));
   await runOn(region, node, setStandbyModeArgv(node, undefined));
-  await waitUntil(region, `${node} ${describeExpectedFollowing(before, node)}`, async () => {
+  await waitForState(region, `${node} ${describeExpectedFollowing(before, node)}`, async () => {
     const view = await readView(region);
     throwIfFailed(findFailedStart(view, before, node));
     const [rejoin] = listRejoins(view, new Date(timeOfDayMs() - (timeOfDayMs() % 10_000)));

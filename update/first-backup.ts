@@ -8,7 +8,7 @@ import { findExternalTool } from '../lib/jobs/external-tools.ts';
 import { jobSettingsFile } from '../lib/jobs/settings.ts';
 import { parseJson } from '../lib/json.ts';
 import { createStep, type Procedure, type Step } from './procedure.ts';
-import { listNodes, runOn, waitUntil, type ConnectedRegion, type Installation } from './region.ts';
+import { listNodes, runOn, waitForState, type ConnectedRegion, type Installation } from './region.ts';
 import { findRegionPrimary } from './transactions.ts';
 import { formatLastOutputLines } from '../lib/jobs/programs.ts';
 
@@ -55,7 +55,7 @@ export function listJobPathSteps(region: ConnectedRegion, { data, bindir: progra
 async function takeBackup(region: ConnectedRegion, node: string): Promise<void> {
   // The timer's service holds the lock of the backup commands.
   const state = ['systemctl', 'show', '--property=ActiveState', 'cfha-backup.service'] as const;
-  await waitUntil(
+  await waitForState(
     region,
     'the scheduled backup has ended',
     async () => !(await runOn(region, node, state)).endsWith('=activating'),

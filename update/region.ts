@@ -22,7 +22,7 @@ export type ProcedureHosts = {
   readonly spec: Readonly<{ region: string; nodes: readonly Readonly<{ name: string }>[] }>;
   readonly hosts: Hosts;
   readonly report: (line: string) => void;
-  /** Set for a command that must clean up after Ctrl-C. `waitUntil` then throws. */
+  /** Set for a command that must clean up after Ctrl-C. `waitForState` then throws. */
   readonly stopping?: () => boolean;
 };
 
@@ -116,17 +116,17 @@ export async function readView(region: ConnectedRegion): Promise<View> {
 }
 
 const pollMs = 500;
-/** How often `waitUntil` prints the progress at most. */
+/** How often `waitForState` prints the progress at most. */
 const reportMs = 5000;
 
-/** `limitSeconds`: how long `waitUntil` waits without progress. */
+/** `limitSeconds`: how long `waitForState` waits without progress. */
 type Waiting = Pick<ConnectedRegion, 'report' | 'stopping'> & { readonly limitSeconds?: number };
 
 /**
  * Waits until `probe` returns true. `probe` can also return a text that describes the progress. Each text that has not
  * occurred before restarts the time limit. So a server that fails and replays the same WAL again makes no progress.
  */
-export async function waitUntil(
+export async function waitForState(
   waiting: Waiting,
   state: string,
   probe: () => Promise<boolean | string>,
@@ -167,7 +167,7 @@ pgrep -P "$(head -n 1 "$1/postmaster.pid")" -f '^postgres: (.*: )?startup' | whi
 done | sed -nE 's,.*/([0-9A-F]{24})$,\\1,p' | sort | tail -n 1`;
 
 /**
- * Returns a text for `waitUntil` that changes while the server on a node replays WAL. Returns false otherwise, also
+ * Returns a text for `waitForState` that changes while the server on a node replays WAL. Returns false otherwise, also
  * without an answer.
  */
 export async function describeReplay({ hosts }: ConnectedRegion, node: string, data: string): Promise<string | false> {

@@ -14,7 +14,7 @@ import {
   readView,
   runAsPostgres,
   runOn,
-  waitUntil,
+  waitForState,
   type ConnectedRegion,
   type ProcedureHosts,
 } from './region.ts';
@@ -168,7 +168,7 @@ async function rebootNode(region: ProcedureHosts, node: string): Promise<void> {
   await runOn(region, node, ['touch', rebootMarkerFile]);
   const soon = ['--on-active=1', '--timer-property=AccuracySec=1'];
   await runOn(region, node, transientUnitArgv(soon, ['systemctl', 'reboot']));
-  await waitUntil(
+  await waitForState(
     region,
     `${node} has booted`,
     async () =>

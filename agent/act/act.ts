@@ -1,4 +1,5 @@
 // Executes the steps that the rules have decided.
+import { setTimeout as sleep } from 'node:timers/promises';
 import { attributes } from '../../meta/attributes.ts';
 import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
 import type { Argv, Result } from '../../lib/host/processes/exec.ts';
@@ -114,7 +115,7 @@ export async function executeStep(step: Step, context: ActionContext, cache: Act
 }
 
 async function wait(step: NamedStep<'wait'>, context: ActionContext, cache: ActionCache): Promise<StepOutcome> {
-  await new Promise((resolve) => setTimeout(resolve, Math.min(step.ms, timeLeftMs(context))));
+  await sleep(Math.min(step.ms, timeLeftMs(context)));
   if (step.rereadsCib === true) cache.isClusterRead = false;
   return {};
 }

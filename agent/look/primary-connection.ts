@@ -1,6 +1,7 @@
 // Connects to the primary with the same connection parameters as this node's standby. The agent writes the connection
 // parameters of recovery.conf to a libpq service file.
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { getOwnIdentity, type User } from '../../lib/host/identity.ts';
@@ -53,8 +54,7 @@ function buildServiceFilePrefix({ call }: PrimaryConnectionContext): string {
 export async function killLeftoverPrograms(context: PrimaryConnectionContext): Promise<void> {
   const leftovers = listProcessesInDirectory(buildServiceFilePrefix(context), context.user.uid);
   leftovers.forEach((process) => sendSignal(process, 'SIGKILL'));
-  while (leftovers.some(isAlive) && monotonicMs() < context.deadline)
-    await new Promise((resolve) => setTimeout(resolve, 20));
+  while (leftovers.some(isAlive) && monotonicMs() < context.deadline) await sleep(20);
 }
 
 const transientErrorMessages: Readonly<Record<string, string>> = {

@@ -1,5 +1,6 @@
 // Connects bootstrap's main loop (goal-loop.ts) to the real nodes: collects facts, runs commands, writes the log and
 // prints the progress.
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Hosts } from '../../lib/host/hosts.ts';
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { hideSecretArguments, maskSecrets, type Log } from '../../lib/host/log.ts';
@@ -105,7 +106,7 @@ export function createCommandSideEffects({
     wait: (seconds, condition) => {
       if (condition !== printedCondition) showDetail(`waiting: ${condition}`);
       printedCondition = condition;
-      return new Promise((resolve) => setTimeout(resolve, seconds * 1000));
+      return sleep(seconds * 1000);
     },
     seconds: () => performance.now() / 1000,
     shouldStop: stopping,

@@ -1,5 +1,6 @@
 // Reports the progress of logical replication's initial table copies, for all regions, until every table is ready and
 // receives changes.
+import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { formatSize } from '../../lib/units/size.ts';
@@ -56,7 +57,7 @@ async function waitForInitialCopies(file: FeedFile, facts: FeedFacts, io: Comman
         reported = now;
       }
       if (end !== undefined) return end;
-      await new Promise((resolve) => setTimeout(resolve, pollIntervalMs));
+      await sleep(pollIntervalMs);
     }
   });
 }

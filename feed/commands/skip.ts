@@ -1,4 +1,5 @@
 // cfha feed skip: shows the transaction at which a feed is stopped, and makes the feed continue after that transaction.
+import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
@@ -63,7 +64,7 @@ async function findStoppingTransaction(
     const deadline = monotonicMs() + maxApplyWaitMs;
     while (monotonicMs() < deadline) {
       if ((await readAppliedPosition(global, name)) !== applied) return undefined;
-      await new Promise((resolve) => setTimeout(resolve, pollIntervalMs));
+      await sleep(pollIntervalMs);
     }
     return transaction;
   });

@@ -1,4 +1,5 @@
 // Prepares the sessions of a comparison, and waits for a feed.
+import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
@@ -52,7 +53,7 @@ export async function waitForFeedCatchUp(
     if (row === undefined) throw new OperationalError(`region ${number} has no slot ${slot}: see cfha feed status`);
     if (row['done'] === true) return;
     await whileWaiting?.(monotonicMs() - startMs);
-    await new Promise((resolve) => setTimeout(resolve, pollIntervalMs));
+    await sleep(pollIntervalMs);
   }
   throw new OperationalError(
     `the global database has not confirmed a change of region ${number} within ${limitMs / 1000} s: see cfha feed status`,

@@ -20,5 +20,19 @@ export function waitAtMost<T>(ms: number, work: Promise<T>): Promise<T | undefin
   return Promise.race([work, sleep(ms, undefined, { ref: false })]);
 }
 
+/** Asks `holds` every `pollMs` until it returns true, and a last time after `seconds`. Returns its last answer. */
+export async function waitUntil(
+  holds: () => boolean | Promise<boolean>,
+  seconds: number,
+  pollMs = 250,
+): Promise<boolean> {
+  const endMs = monotonicMs() + seconds * 1000;
+  while (monotonicMs() < endMs) {
+    if (await holds()) return true;
+    await sleep(pollMs);
+  }
+  return holds();
+}
+
 /** Prints a host's time in ns. A plain program has a short round trip, which keeps the error of a comparison small. */
 export const clockArgv = ['date', '+%s%N'] as const;

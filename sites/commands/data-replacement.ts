@@ -1,13 +1,13 @@
 // The jobs standby-initialize, standby-release and primary-initialize, which copy data from one site to the other.
 // standby-initialize clones the first site. The other two perform a failback: the second site sends its data, and the
 // first site starts with them as the primary. Each job can run again after an interruption.
+import { waitUntil } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { exists } from '../../lib/host/files/disk.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { buildDataPaths } from '../../lib/postgres/data/data-directory.ts';
 import { prepareArchiveOfStandby } from '../archive/commands.ts';
 import { planEpochAcquisition } from '../rules/steps/shared.ts';
-import { waitUntil } from '../site/programs.ts';
 import { waitForRecovery } from '../site/recovery.ts';
 import { takeStep, takeSteps } from '../site/steps.ts';
 import { sendBackup, unpackBackup } from './failback-backup.ts';

@@ -2,6 +2,7 @@
 // links have the names of Red Hat's `pgsql-*` failover scripts. Through such a link, cfha runs the job (subcommand)
 // that replaces that script.
 import { existsSync, lstatSync, readlinkSync, rmSync, symlinkSync } from 'node:fs';
+import { waitUntil } from '../../lib/host/clock.ts';
 import { exists, makeDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { isOwnAddress } from '../../lib/host/network/own-addresses.ts';
@@ -19,7 +20,6 @@ import { setSelinuxType } from '../../lib/postgres/selinux.ts';
 import { voterFile, logFolder, findScriptName, jobsByScriptName, stateFolder } from '../paths.ts';
 import { readPassfilePrivacy } from '../config/passfile.ts';
 import { findOldScriptProblems, findUnfinishedMigration } from '../migration/reference-files.ts';
-import { waitUntil } from '../site/programs.ts';
 import { readState } from '../site/saved-state.ts';
 import { hasStartCheck, readBootState, setStartAtBoot } from '../start-at-boot.ts';
 import { removeHostFiles } from './removal.ts';
@@ -171,7 +171,7 @@ async function withNewGuard(
   const site = { ...options, site: name, user: await findServiceUser(options.spec, options.exec) };
   if (!isOwnGateOpen()) return restartServices().then(() => restartGuard(site));
   await restartGuardBesideWatch(site);
-  if (!(await waitUntil(() => Promise.resolve(isGuardWorking()), 20)))
+  if (!(await waitUntil(() => isGuardWorking(), 20)))
     options.out('The guard does not work, so clients may be disconnected now: see journalctl -u cfha-global-guard\n');
   // The watch of an earlier release gives no permit.
   permitExtensions(readState().epoch);

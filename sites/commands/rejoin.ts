@@ -1,7 +1,7 @@
 // `cfha sites rejoin`: makes this site a standby of the other site again.
 import { gatherDivergenceEvidence, readLocalHistory } from '../../agent/look/divergence.ts';
 import { readOwnItems } from '../../lib/changes/own-node.ts';
-import { timeOfDayMs } from '../../lib/host/clock.ts';
+import { timeOfDayMs, waitUntil } from '../../lib/host/clock.ts';
 import { listLossItems } from '../../lib/loss/item.ts';
 import { describeDiscardedWal, isSettled } from '../../lib/loss/rules.ts';
 import type { SiteEvent } from '../../lib/pair/site-history.ts';
@@ -14,7 +14,6 @@ import {
   type RejoinRequest,
 } from '../repair/server-rejoin.ts';
 import { findRepair } from '../rules/serving/repair.ts';
-import { waitUntil } from '../site/programs.ts';
 import { lookAtSiteForCommand } from '../site/site-facts.ts';
 import { recordSiteEvent } from '../status/history.ts';
 import { isStreaming, saveStreamedEpoch } from './data-replacement.ts';

@@ -1,6 +1,7 @@
 // `cfha sites switchover`, which runs on the standby. The primary closes its gate, stops PostgreSQL, and releases its
 // lease. The standby is promoted after it has received all WAL up to the shutdown checkpoint. The former primary then
 // becomes a standby.
+import { waitUntil } from '../../lib/host/clock.ts';
 import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
 import { execAs } from '../../lib/host/identity.ts';
 import { canConnect } from '../../lib/host/network/port-probe.ts';
@@ -27,7 +28,6 @@ import {
   lookAtSiteForCommand,
 } from '../site/site-facts.ts';
 import { buildLocalConnectionTarget, readLivePidFile } from '../site/local-server.ts';
-import { waitUntil } from '../site/programs.ts';
 import { calculateLagBytes } from '../rules/pair-status.ts';
 import { findGateOpeningObstacle, findSwitchoverObstacle } from '../rules/role-change.ts';
 import { planClientCutOff, type Facts, type PossibleLoss, type Step } from '../rules/facts.ts';

@@ -1,6 +1,6 @@
 // Opens, closes and restores the gate, which is the nftables table that admits clients to PostgreSQL's port. The gate's
 // record has the state that is wanted; the table and the barrier each enforce it.
-import { monotonicMs } from '../../lib/host/clock.ts';
+import { monotonicMs, waitUntil } from '../../lib/host/clock.ts';
 import { takeFileLock, waitForFileLock } from '../../lib/host/files/file-lock.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import {
@@ -13,7 +13,6 @@ import {
 } from '../../lib/host/network/nftables.ts';
 import type { Site } from '../config/site.ts';
 import { calculateLeaseMs } from '../lease/majority.ts';
-import { waitUntil } from '../site/programs.ts';
 import { isBarrierRaised, raiseBarrier } from './barrier.ts';
 import { buildGateRules } from './clients.ts';
 import { ensureGuard, takeNoticeOfGuardEnd } from './guard-unit.ts';

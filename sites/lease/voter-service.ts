@@ -2,6 +2,7 @@
 // The voter writes a granted lease to its disk before it answers.
 import { randomBytes } from 'node:crypto';
 import { createServer, type Server, type Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { readText, replaceFile } from '../../lib/host/files/disk.ts';
 import { canConnect } from '../../lib/host/network/port-probe.ts';
@@ -206,7 +207,7 @@ export async function serveVoterWhenAddressExists(
         options.log(
           `${options.address} is not an address of this host yet: the voter waits until the address is configured`,
         );
-      await new Promise((resolve) => setTimeout(resolve, 500));
+      await sleep(500);
     }
   }
   return undefined;

@@ -1,5 +1,6 @@
 // Takes one step of a migration on this site. Every step is safe to repeat. A step that fails throws
 // `OperationalError`.
+import { waitUntil } from '../../lib/host/clock.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { exists } from '../../lib/host/files/disk.ts';
 import { buildPortOpening } from '../../lib/host/network/firewall-openers.ts';
@@ -11,7 +12,7 @@ import type { Site } from '../config/site.ts';
 import { createOpenGate, readGateState } from '../gate/gate.ts';
 import { watchUnitName } from '../rules/host-files.ts';
 import { lookAtSite } from '../site/site-facts.ts';
-import { runProgram, waitUntil } from '../site/programs.ts';
+import { runProgram } from '../site/programs.ts';
 import { setStartAtBoot } from '../start-at-boot.ts';
 import { dropRetentionSlot } from '../wal-retention/slot.ts';
 import type { StepName } from './plan.ts';
@@ -46,7 +47,7 @@ function expectNoConflict(cfha: string): void {
 async function retireScripts(site: MigratingSite): Promise<void> {
   expectNoConflict(site.cfha);
   disableReferenceScripts(site.cfha);
-  if (!(await waitUntil(() => Promise.resolve(listRunningScripts().length === 0), waitSeconds)))
+  if (!(await waitUntil(() => listRunningScripts().length === 0, waitSeconds)))
     throw new OperationalError(`${listRunningScripts().join(', ')} still runs after ${waitSeconds} s: end that script`);
   if (site.site === 'first') return;
   // A script's `pg_ctl promote` may return before the promotion begins. Until then the data directory has the file

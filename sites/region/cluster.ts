@@ -1,6 +1,6 @@
 // Reads and changes the Pacemaker cluster of a site that is a region. These functions stop and start PostgreSQL on all
 // nodes, and grant or revoke the ticket. Pacemaker promotes a node only while the region has that ticket.
-import { timeOfDayMs } from '../../lib/host/clock.ts';
+import { timeOfDayMs, waitUntil } from '../../lib/host/clock.ts';
 import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
 import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
 import { findNode, getAttribute, parseRegionView, type View } from '../../lib/pacemaker/cib/region-view.ts';
@@ -15,7 +15,7 @@ import { disableCloneArgv, enableCloneArgv, refreshArgv } from '../../lib/pacema
 import { attributes, type AttributeKey } from '../../meta/attributes.ts';
 import { findOwnHost, type Site } from '../config/site.ts';
 import type { RegionFacts } from '../rules/facts.ts';
-import { runProgram, waitUntil } from '../site/programs.ts';
+import { runProgram } from '../site/programs.ts';
 
 export type RegionSite = Pick<Site, 'spec' | 'site' | 'exec'>;
 

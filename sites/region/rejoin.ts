@@ -1,13 +1,12 @@
 // `cfha sites rejoin` on a region: makes every node a standby of the other site. cfha's resource agent compares each
 // node's WAL with the other site's, and rewinds or clones the node, as it does within a region.
-import { monotonicMs } from '../../lib/host/clock.ts';
+import { monotonicMs, waitUntil } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { setUpstreamArgv } from '../../lib/pacemaker/cib/site-role.ts';
 import { listCleanupCommands } from '../../lib/pacemaker/clone-resource.ts';
 import { listSiteHosts } from '../config/site-hosts.ts';
 import { getOtherSiteSpec, type Site } from '../config/site.ts';
-import { waitUntil } from '../site/programs.ts';
 import { queryHostServer } from '../site/site-facts.ts';
 import {
   expectUnpaused,

@@ -1,5 +1,4 @@
 // Runs the programs that the commands of a site need, and waits for their effects.
-import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError, type Argv, type Exec, type Result } from '../../lib/host/processes/exec.ts';
 
 /**
@@ -22,13 +21,4 @@ export async function stopUnitIfKnown(exec: Exec, unit: string): Promise<void> {
   const argv: Argv = ['systemctl', 'stop', unit];
   const result = await exec({ argv, timeoutMs: 60_000 });
   if (result.code !== 5) expectProgramOutput(argv, result);
-}
-
-/** Waits at most `seconds` until `holds` returns true. Returns false after a timeout. */
-export async function waitUntil(holds: () => Promise<boolean>, seconds: number): Promise<boolean> {
-  for (const end = monotonicMs() + seconds * 1000; monotonicMs() < end;) {
-    if (await holds()) return true;
-    await new Promise((resolve) => setTimeout(resolve, 250));
-  }
-  return holds();
 }

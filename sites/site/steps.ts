@@ -1,5 +1,6 @@
 // Executes the steps that a site's rules have returned. After a failed step the remaining steps are skipped, and
 // `cfha sites watch` decides again at its next check.
+import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
 import { grantTicketArgv } from '../../lib/pacemaker/cib/site-role.ts';
@@ -54,7 +55,7 @@ export async function takeStep(step: Step, site: Site): Promise<boolean> {
       saveState(step.state);
       return true;
     case 'wait':
-      await new Promise((resolve) => setTimeout(resolve, step.ms));
+      await sleep(step.ms);
       return true;
     default:
       if (step.do === 'promote') recordPromotion(site, step.loss);

@@ -1,5 +1,6 @@
 // `cfha sites watch`, the service that runs on each site: it collects facts, decides, and takes steps, in a loop. One
 // iteration is called a look.
+import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { takeFileLock } from '../../lib/host/files/file-lock.ts';
@@ -193,6 +194,5 @@ function createWakeCondition(woken: number, stopping: () => boolean): () => bool
 }
 
 async function sleepUntilWoken(ms: number, ended: () => boolean): Promise<void> {
-  for (let left = ms; left > 0 && !ended(); left -= 100)
-    await new Promise((resolve) => setTimeout(resolve, Math.min(100, left)));
+  for (let left = ms; left > 0 && !ended(); left -= 100) await sleep(Math.min(100, left));
 }

@@ -2,6 +2,7 @@
 // witness's only service, the voter, votes on which site may accept clients. Such a witness needs only witness.json and
 // one systemd unit.
 import { dirname } from 'node:path';
+import { waitUntil } from '../../lib/host/clock.ts';
 import { deleteFile, exists, makeDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
 import { readShortInput } from '../../lib/host/files/open-file.ts';
 import { readPrivateFile } from '../../lib/host/files/transfer.ts';
@@ -13,7 +14,6 @@ import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { runReportingErrors } from '../../lib/host/terminal.ts';
 import { testFiles } from '../../lib/host/system-files/installation.ts';
 import { limits } from '../../lib/limits.ts';
-import { waitUntil } from '../site/programs.ts';
 import { installHostFiles, prepareVoterRecord, listChangedPaths } from '../commands/installation.ts';
 import { removeHostFiles } from '../commands/removal.ts';
 import { configFile } from '../config/site-name.ts';

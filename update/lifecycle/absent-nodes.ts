@@ -4,7 +4,7 @@ import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { findNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { probeHost } from '../../roles/confirm-off/signs-of-life.ts';
 import { awaitsFencing } from '../../status/judge/fencing/failed-fencing.ts';
-import { listNodes, runOn, waitUntil } from '../region.ts';
+import { listNodes, runOn, waitForState } from '../region.ts';
 import { failIf, type ReachedRegion, type Step } from './plan.ts';
 import { describeSilence, surveyRegion } from './survey.ts';
 
@@ -63,5 +63,5 @@ async function continueWithout(region: ReachedRegion, { ignoreDevice }: Confirma
   // Corosync raises the expected votes again when a node joins. votequorum(5)
   if (view.nodes.length > 2 || region.spec.quorum !== undefined)
     await runOn(region, on, ['corosync-quorumtool', '-e', String(region.present.length)]);
-  await waitUntil(region, 'the cluster has quorum', async () => (await surveyRegion(region)).view.quorate);
+  await waitForState(region, 'the cluster has quorum', async () => (await surveyRegion(region)).view.quorate);
 }

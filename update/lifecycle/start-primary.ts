@@ -9,7 +9,7 @@ import { deleteStopRecordArgv, isStoppedByCommand } from '../../lib/pacemaker/st
 import { findNewFailure } from '../../roles/failed-step.ts';
 import { acceptedLossArgv } from '../../roles/failover.ts';
 import { readAgentParameters } from '../../status/facts/agent-parameters.ts';
-import { describeReplay, runOn, throwIfFailed, waitUntil } from '../region.ts';
+import { describeReplay, runOn, throwIfFailed, waitForState } from '../region.ts';
 import { watchElection, type Choice } from './choice.ts';
 import { failIf, type ReachedRegion } from './plan.ts';
 import { surveyRegion } from './survey.ts';
@@ -31,7 +31,7 @@ export async function startPrimary(region: ReachedRegion, { proven, forced }: Ch
     for (const one of forced) await runOn(region, on, acceptedLossArgv(view, one, 'all'));
     if (isStoppedByCommand(view)) await runOn(region, on, enableCloneArgv(view));
     if (proven !== undefined) await awaitChosenNode(region, view, proven);
-    await waitUntil(region, awaitedState, async () => {
+    await waitForState(region, awaitedState, async () => {
       const now = (await surveyRegion(region)).view;
       return findServingNode(region, now) !== undefined || describeProgress(region, now, listCandidates(region, now));
     });
@@ -75,7 +75,7 @@ export const listCandidates = (region: ReachedRegion, view: View): readonly stri
 /** Returns when the node serves, or has lost the election and no longer keeps the winner from its promotion. */
 async function awaitChosenNode(region: ReachedRegion, before: View, chosen: string): Promise<void> {
   const hasLost = watchElection(before, chosen);
-  await waitUntil(region, awaitedState, async () => {
+  await waitForState(region, awaitedState, async () => {
     const { view } = await surveyRegion(region);
     if (findServingNode(region, view) !== undefined) return true;
     throwIfFailed(findNewFailure(view, before, chosen));
@@ -116,7 +116,7 @@ export function findServingNode({ present }: ReachedRegion, view: View): string 
 }
 
 /**
- * Returns a text for `waitUntil` that changes while one of the nodes advances. Throws if Pacemaker has given up on all
+ * Returns a text for `waitForState` that changes while one of the nodes advances. Throws if Pacemaker has given up on all
  * of them.
  */
 export async function describeProgress(

@@ -4,7 +4,7 @@ import { findNode, isStreaming, type View } from '../../lib/pacemaker/cib/region
 import { getReplayDelaySeconds } from '../../lib/pacemaker/node-roles.ts';
 import { isDisabled, isStoppedByCommand } from '../../lib/pacemaker/stop-record.ts';
 import { expectNoNodeChange } from '../membership.ts';
-import { runOn, waitUntil } from '../region.ts';
+import { runOn, waitForState } from '../region.ts';
 import { planWithoutAbsentNodes, type Confirmation } from './absent-nodes.ts';
 import { choosePrimary, type Choice } from './choice.ts';
 import { failIf, type AddResult, type ReachedRegion, type Step, type StepPlan } from './plan.ts';
@@ -82,7 +82,7 @@ async function startCorosync(region: ReachedRegion, node: string): Promise<void>
 async function startCluster(region: ReachedRegion): Promise<void> {
   await Promise.all(region.present.map((node) => startCorosync(region, node)));
   await runOnAll(region, ['systemctl', 'start', 'pacemaker']);
-  await waitUntil(region, `${region.present.join(', ')} are members of one cluster`, async () => {
+  await waitForState(region, `${region.present.join(', ')} are members of one cluster`, async () => {
     const { view } = await surveyRegion(region);
     return region.present.every((node) => findNode(view, node)?.online === true);
   });
@@ -96,7 +96,7 @@ function describeStandby(view: View, name: string): string | undefined {
 }
 
 async function finishStart(region: ReachedRegion, addResult: AddResult): Promise<void> {
-  await waitUntil(region, 'all standbys stream', async () => {
+  await waitForState(region, 'all standbys stream', async () => {
     const { view } = await surveyRegion(region);
     const primary = findServingNode(region, view);
     if (primary === undefined) return false;

@@ -18,7 +18,7 @@ import { findUnloggedLossOnHost } from '../../lib/postgres/server/unlogged.ts';
 import { awaitsFencing } from '../../status/judge/fencing/failed-fencing.ts';
 import { isUnmanaged } from '../cluster-steps.ts';
 import { expectNoNodeChange } from '../membership.ts';
-import { listNodes, runOn, waitUntil } from '../region.ts';
+import { listNodes, runOn, waitForState } from '../region.ts';
 import { failIf, type AddResult, type Planner, type ReachedRegion, type Step } from './plan.ts';
 import { listCompleteNodes, locateServer, type Server } from './server.ts';
 import {
@@ -134,7 +134,7 @@ async function stopServers(region: ReachedRegion): Promise<void> {
   const { view, on } = await surveyRegion(region);
   await runOn(region, on, writeStopRecordArgv(view, []));
   await runOn(region, on, disableCloneArgv(view));
-  await waitUntil(region, 'PostgreSQL is stopped on all nodes', async () => {
+  await waitForState(region, 'PostgreSQL is stopped on all nodes', async () => {
     const { quorate, nodes } = (await surveyRegion(region)).view;
     return quorate && nodes.every(isIdle) && !nodes.some(awaitsFencing);
   });

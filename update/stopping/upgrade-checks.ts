@@ -7,7 +7,7 @@ import { formatSize } from '../../lib/units/size.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { archiveUsableCall } from '../archive-folders.ts';
 import { refuseIf, type Procedure } from '../procedure.ts';
-import { callAsPostgres, listNodes, runOn, waitUntil, type ConnectedRegion } from '../region.ts';
+import { callAsPostgres, listNodes, runOn, waitForState, type ConnectedRegion } from '../region.ts';
 
 type Servers = Pick<Procedure, 'primary' | 'successor' | 'from'>;
 
@@ -59,7 +59,7 @@ export function awaitBackups(region: ConnectedRegion, servers: Servers): Promise
     return state === 'activating' ? `${backupUnit} runs on ${node}` : undefined;
   };
   const state = `no backup runs. Wait for its end, or end it: systemctl stop ${backupUnit}`;
-  return waitUntil(region, state, async () => {
+  return waitForState(region, state, async () => {
     const running = (await Promise.all(listNodes(region).map(describeBackup))).filter(Boolean);
     return running.length === 0 || `clients continue while ${running.join(', and ')}`;
   });
@@ -93,5 +93,5 @@ export async function awaitReplay(
     least = lag;
     return `clients continue while ${successor} replays ${formatSize(Number(lag))} of WAL`;
   };
-  await waitUntil({ ...region, limitSeconds }, `${successor} has replayed the WAL of ${primary}`, probe);
+  await waitForState({ ...region, limitSeconds }, `${successor} has replayed the WAL of ${primary}`, probe);
 }

@@ -1,7 +1,7 @@
 // Pauses and resumes the WAL summarizer of a local server. Needs no session, so it also works before a start and with
 // allow_alter_system = off.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { monotonicMs } from '../../host/clock.ts';
+import { monotonicMs, waitUntil } from '../../host/clock.ts';
 import { asServiceUser } from '../../host/files/as-owner.ts';
 import { editInPlace, listDirectory, readText, type EditedFile } from '../../host/files/disk.ts';
 import type { User } from '../../host/identity.ts';
@@ -126,11 +126,10 @@ function editAutoFile({ data, user }: DataDirectory, edit: (file: EditedFile) =>
   asServiceUser(user, () => editInPlace(locateAutoFile(data), edit));
 }
 
-const maxExitWaitMs = 200;
+const maxExitWaitSeconds = 0.2;
 
 /** A promotion renames the last segment, and a summarizer that then opens it logs an error. */
 async function awaitSummarizerExit(postmaster: Process): Promise<void> {
   const summarizer = findChildByTitle('summarizer', postmaster);
-  if (summarizer === undefined) return;
-  for (const endMs = monotonicMs() + maxExitWaitMs; isAlive(summarizer) && monotonicMs() < endMs;) await sleep(2);
+  if (summarizer !== undefined) await waitUntil(() => !isAlive(summarizer), maxExitWaitSeconds, 2);
 }

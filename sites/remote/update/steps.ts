@@ -8,7 +8,7 @@ import {
   clientArgv,
   listNodes,
   runOn,
-  waitUntil,
+  waitForState,
   type ProcedureHosts,
 } from '../../../update/region.ts';
 import { listHostUpdateSteps, type RollingOptions } from '../../../update/rolling.ts';
@@ -64,7 +64,7 @@ export async function expectProtection(pair: ProcedureHosts, except?: string): P
 }
 
 function awaitProtection(pair: ConnectedPair): Promise<void> {
-  return waitUntil(pair, 'the standby streams and has caught up, and all voters answer', async () => {
+  return waitForState(pair, 'the standby streams and has caught up, and all voters answer', async () => {
     const sites = await queryBothSites(pair);
     const [gap] = listProtectionGaps(sites);
     const lag = Math.max(...sites.map((one) => ('status' in one ? Number(one.status.lag?.bytes ?? 0) : 0)));
@@ -90,7 +90,7 @@ const controlServer = (pair: ConnectedPair, node: string, verb: 'start' | 'stop'
 async function startStandby(pair: ConnectedPair, node: string): Promise<void> {
   const { data, programs: bindir, user } = pair.config.postgres;
   const runAsUser = (argv: Argv) => runOn(pair, node, asPostgresArgv(argv, user));
-  await waitUntil(pair, `the services of the pair run on ${node}`, async () => {
+  await waitForState(pair, `the services of the pair run on ${node}`, async () => {
     const site = await querySiteStatus(pair.hosts, node);
     return 'status' in site && site.status.guard !== 'stopped';
   });

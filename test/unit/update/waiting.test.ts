@@ -1,5 +1,5 @@
 import { expect, it, jest } from '@jest/globals';
-import { waitUntil } from '../../../update/region.ts';
+import { waitForState } from '../../../update/region.ts';
 
 /** Waits for a probe whose answers are 400 s apart. */
 async function waitFor(answers: (boolean | string)[]): Promise<string> {
@@ -9,7 +9,7 @@ async function waitFor(answers: (boolean | string)[]): Promise<string> {
     nowMs += 400_000;
     return Promise.resolve(answers.shift() ?? true);
   };
-  return waitUntil({ report: () => undefined }, 'db2 streams', probe)
+  return waitForState({ report: () => undefined }, 'db2 streams', probe)
     .then(() => 'reached', String)
     .finally(() => clock.mockRestore());
 }

@@ -2,7 +2,7 @@
 import type { Removal } from '../../../node/procedure/removal-record.ts';
 import type { Argv } from '../../../lib/host/processes/exec.ts';
 import { quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
-import { describeReplay, runAsPostgres, runOn, waitUntil, type ConnectedRegion } from '../../region.ts';
+import { describeReplay, runAsPostgres, runOn, waitForState, type ConnectedRegion } from '../../region.ts';
 import { failIf, type AddResult } from '../plan.ts';
 import { expectCommit, queryServer } from '../server.ts';
 import { callsCfha } from './settings.ts';
@@ -63,7 +63,7 @@ async function expectStartAtBoot(region: ConnectedRegion, node: string, unit: st
 async function waitUntilReady(region: ConnectedRegion, removal: Removal): Promise<void> {
   const { primary, data } = removal;
   const service = findServiceName(removal);
-  await waitUntil(region, `PostgreSQL accepts connections on ${primary}`, async () => {
+  await waitForState(region, `PostgreSQL accepts connections on ${primary}`, async () => {
     const state = await runOn(region, primary, showPropertyArgv(service, 'ActiveState'));
     failIf(
       state !== 'active',
