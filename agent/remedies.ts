@@ -70,7 +70,7 @@ export const remedies: Readonly<Record<OwnCode, string>> = {
   NOT_RUNNING:
     "Run `cfha status`, and read the server's own log (`PGDATA/log`). The usual causes are a full disk and a wrong setting.",
   TABLESPACE_MISSING:
-    '`install -d -o postgres -m 700 DIRECTORY` on that node (on the intended volume), then `cfha cleanup`. Create the directory on every node before `CREATE TABLESPACE`: a standby without the directory stops (`cfha verify`: `TABLESPACES`).',
+    '`install -d -o postgres -m 700 DIRECTORY` on that node (on the intended volume), then `cfha cleanup`. Create the directory on every node before `CREATE TABLESPACE`: a standby without the directory stops.',
   SYNC_NAMES_UNREAD:
     'Restore the include line of `rep_mode.conf` at the end of `postgresql.conf`, and remove `ALTER SYSTEM` settings of `synchronous_standby_names`. Until then, commits do not wait for the standby.',
   RUNS_AS_PRIMARY:

@@ -1,15 +1,14 @@
-// cfha diagnose: collects the same facts as `cfha verify --static`, and prints the verdict of each troubleshooting
-// step.
+// cfha diagnose: inspects a region as `cfha verify --static` does, and prints the findings by topic.
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import type { Output } from '../lib/host/terminal.ts';
 import type { Hosts } from '../lib/host/hosts.ts';
-import { followingRegion, followingRegionMessage } from '../node/follower/presence.ts';
-import { collectFacts } from '../verify/static/facts-collection.ts';
+import { followingRegion } from '../node/follower/presence.ts';
+import { FollowingRegionError, inspectRegion } from '../verify/static/inspection.ts';
 import { diagnoseRegion, type Diagnosis } from './diagnosis.ts';
 import { formatDiagnosis } from './text.ts';
 import { predictNodeLosses } from './node-loss.ts';
-import type { JudgedCheck } from '../status/judge/configuration/check.ts';
-import { judgeStaticChecks } from '../verify/static/checks.ts';
+import { judgeInspection } from '../status/judge/inspection-judgement.ts';
+import type { RatedVerdict } from '../status/judge/severity.ts';
 
 export type DiagnoseOptions = {
   /** The path of the region file; undefined if only the local node is examined. */
@@ -34,31 +33,28 @@ export async function collectDiagnosis(
   hosts: Hosts,
   file: string | undefined,
   resource: string | undefined,
-): Promise<{ readonly diagnosis: Diagnosis; readonly checks: readonly JudgedCheck[] }> {
+): Promise<{ readonly diagnosis: Diagnosis; readonly verdicts: readonly RatedVerdict[] }> {
   try {
-    const facts = { ...(await collectFacts(hosts, resource)), drift: undefined };
-    const reached = { ...hosts, names: facts.nodes.map(({ node }) => node) };
-    const losses = await predictNodeLosses(reached, facts.cib.view.resource);
-    return {
-      diagnosis: { ...diagnoseRegion(facts, file, new Date()), losses },
-      checks: judgeStaticChecks(facts),
-    };
+    const facts = await inspectRegion(hosts, resource);
+    const names = facts.hosts.map(({ node }) => node);
+    const losses = await predictNodeLosses({ ...hosts, names }, facts.cib.view.resource);
+    const verdicts = judgeInspection(facts);
+    return { diagnosis: { ...diagnoseRegion(verdicts, { file, isInspected: names.length > 0 }), losses }, verdicts };
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
-    return { diagnosis: buildDiagnosisWithoutResource(error.message), checks: [] };
+    return { diagnosis: buildDiagnosisWithoutResource(error), verdicts: [] };
   }
 }
 
 /** Returns a diagnosis with a single failed step. Without PostgreSQL in a CIB, no other can be evaluated. */
-function buildDiagnosisWithoutResource(because: string): Diagnosis {
-  const [says, evidence, command] =
-    because === followingRegionMessage
-      ? ['Pacemaker runs PostgreSQL', followingRegion.says, followingRegion.todo]
-      : [
-          'Pacemaker answers on at least one node',
-          because,
-          'pcs cluster start --all, on a node; if that fails: journalctl -u corosync -u pacemaker',
-        ];
-  const found = [{ code: 'NODES_ANSWER', says: evidence, node: undefined, command }];
-  return { steps: [{ section: 'C.2', says, verdict: 'broken', found, command }], first: command };
+function buildDiagnosisWithoutResource(error: OperationalError): Diagnosis {
+  if (error instanceof FollowingRegionError)
+    return buildFailedStep('Pacemaker runs PostgreSQL', followingRegion.says, followingRegion.todo);
+  const start = 'pcs cluster start --all, on a node; if that fails: journalctl -u corosync -u pacemaker';
+  return buildFailedStep('Pacemaker answers on at least one node', error.message, start);
+}
+
+function buildFailedStep(says: string, evidence: string, command: string): Diagnosis {
+  const found = [{ code: 'CLUSTER_SILENT', says: evidence, node: undefined, command }];
+  return { steps: [{ topic: 'management', says, verdict: 'broken', found }], first: command };
 }

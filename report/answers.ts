@@ -12,9 +12,9 @@ import { buildEntryJson, formatHistory } from '../history/report.ts';
 import { parseStatusJson } from '../status/report/status-object.ts';
 import type { Diagnosis } from '../diagnose/diagnosis.ts';
 import { formatDiagnosis } from '../diagnose/text.ts';
-import { formatChecks } from '../verify/report/static-text.ts';
-import type { JudgedCheck } from '../status/judge/configuration/check.ts';
-import { isFailedCheck } from '../verify/static/checks.ts';
+import { formatVerdicts } from '../verify/report/static-text.ts';
+import { buildVerdictsJson } from '../verify/report/json.ts';
+import { hasFailed, type RatedVerdict } from '../status/judge/severity.ts';
 import { statusFileNames } from './node-files.ts';
 import type { BundleFile } from './tar.ts';
 
@@ -45,15 +45,15 @@ type ReportInputs = {
   readonly files: readonly BundleFile[];
   readonly entries: readonly HistoryEntry[];
   readonly diagnosis: Diagnosis;
-  readonly checks: readonly JudgedCheck[];
+  readonly verdicts: readonly RatedVerdict[];
 };
 
 const noClusterOutput = [{ text: 'no node has a running cluster\n', json: null }];
 
-export function collectCommandOutputs({ now, files, entries, diagnosis, checks }: ReportInputs): SavedOutputs {
+export function collectCommandOutputs({ now, files, entries, diagnosis, verdicts }: ReportInputs): SavedOutputs {
   const verified = {
-    code: checks.some(isFailedCheck) ? 1 : 0,
-    parts: [{ text: formatChecks(checks, false), json: { checks } }],
+    code: verdicts.some(hasFailed) ? 1 : 0,
+    parts: [{ text: formatVerdicts(verdicts, false), json: { conditions: buildVerdictsJson(verdicts) } }],
   };
   return {
     at: now.toISOString(),
@@ -66,7 +66,7 @@ export function collectCommandOutputs({ now, files, entries, diagnosis, checks }
       code: diagnosis.first === undefined ? 0 : 1,
       parts: [{ text: formatDiagnosis(diagnosis), json: diagnosis }],
     },
-    verify: checks.length === 0 ? { code: 2, parts: noClusterOutput } : verified,
+    verify: verdicts.length === 0 ? { code: 2, parts: noClusterOutput } : verified,
   };
 }
 

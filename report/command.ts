@@ -48,7 +48,7 @@ export async function reportCommand(
   const cib = parseCibFacts(history.cib, resource, now.getTime());
   const spans = selectLogSpans(history.entries, now.getTime());
   err('cfha: examining the region, and collecting its logs\n');
-  const [{ diagnosis, checks }, ...parts] = await Promise.all([
+  const [{ diagnosis, verdicts }, ...parts] = await Promise.all([
     collectDiagnosis(reached, file, resource),
     ...reached.names.map(async (node) => ({
       node,
@@ -57,7 +57,7 @@ export async function reportCommand(
   ]);
   const secrets = [...listConfiguredSecrets(history.cib), ...parts.flatMap((part) => part.secrets)];
   const files = parts.flatMap((part) => part.files.map(({ name, text }) => ({ name: `${part.node}/${name}`, text })));
-  const answers = collectCommandOutputs({ ...history, now, files, diagnosis, checks });
+  const answers = collectCommandOutputs({ ...history, now, files, diagnosis, verdicts });
   const status = answers.status.parts[0]?.text;
   const page = formatFirstPage({ ...history, region, now, version: programVersion, diagnosis, status });
   const redact = (text: string): string => cleanLines(redactSecrets(text, secrets));

@@ -120,9 +120,9 @@ const networkFaults: readonly Fault[] = [
   fault(25, 'the cluster’s link is cut, and the fence device is reachable', [
     drill('partition'),
     test('suites/sync/drills.ts', 'network cut, the standby is fenced'),
-    check('COROSYNC_LINKS'),
+    check('LINK_DOWN'),
   ]),
-  fault(26, 'only replication is cut', [simulationTest('replication cut'), check('PORTS_OPEN')]),
+  fault(26, 'only replication is cut', [simulationTest('replication cut'), check('SERVER_SILENT')]),
   fault(27, 'loss in one direction', [drill('partition')]),
   fault(
     28,
@@ -139,24 +139,24 @@ const networkFaults: readonly Fault[] = [
   fault(
     30,
     'the primary’s client network is down, and the cluster’s is up',
-    [check('VIP_DEVICE')],
+    [check('VIP_ON_WRONG_DEVICE')],
     'bootstrap uses one network for both; an administrator can add an ethmonitor resource',
   ),
   fault(31, 'the fence device is unreachable', [
     drill('fence-unreachable'),
     drill('host'),
     test('suites/sync/drills.ts', 'the fence device is unreachable'),
-    check('FENCING_ANSWERS'),
+    check('FENCE_PROOF_FAILED'),
   ]),
   fault(32, 'fencing succeeds slowly', [
     drill('fence-unreachable'),
     simulationTest('fencing late'),
-    check('FENCING_TIMEOUT'),
+    check('FENCING_GIVES_UP'),
   ]),
   fault(33, 'fencing reports success, and the node still runs', [drill('fence')]),
-  fault(34, 'both nodes fence each other at once', [drill('partition'), check('FENCING_RACE')]),
-  fault(35, 'two nodes have the virtual IP, or there is no gratuitous ARP', [drill('vip'), check('VIP_ONCE')]),
-  fault(36, 'DNS is down', [check('NAMES')], 'bootstrap writes names into /etc/hosts'),
+  fault(34, 'both nodes fence each other at once', [drill('partition'), check('FENCE_RACE')]),
+  fault(35, 'two nodes have the virtual IP, or there is no gratuitous ARP', [drill('vip'), check('VIP_DUPLICATED')]),
+  fault(36, 'DNS is down', [check('NAME_ELSEWHERE')], 'bootstrap writes names into /etc/hosts'),
   fault(37, 'an MTU black hole', [], 'needs a router between the nodes; knet determines the MTU itself'),
 ];
 
@@ -164,11 +164,11 @@ const storageFaults: readonly Fault[] = [
   fault(38, 'pg_wal is full on the primary', [
     drill('disk'),
     test('harness/endings/endings.ts', 'is full'),
-    check('DISKS'),
+    check('DISK_NEARLY_FULL'),
   ]),
   fault(39, 'the archive is full or unreachable', [
     drill('archive'),
-    check('ARCHIVE_WORKS'),
+    check('ARCHIVE_FAILING'),
     test('unit/agent/rules/settings/recovery-archive.test.ts', 'restarts a server without its archive'),
     test('suites/nfs/region.ts', 'promotes a standby whose NFS server hangs'),
   ]),
@@ -185,7 +185,7 @@ const storageFaults: readonly Fault[] = [
   ]),
   fault(42, 'the standby’s disk is full', [
     test('harness/endings/endings.ts', 'the disk of the ${which} is full'),
-    check('DISKS'),
+    check('DISK_NEARLY_FULL'),
   ]),
   fault(43, 'a corrupt page on the standby', [
     test('suites/maintenance/scan.ts', 'a changed byte in WAL, a table or an index'),
@@ -194,13 +194,13 @@ const storageFaults: readonly Fault[] = [
   fault(45, 'WAL that a standby needs is missing', [
     drill('archive'),
     test('harness/endings/data.ts', 'down for longer than the primary retains WAL'),
-    check('ARCHIVE_READABLE'),
-    check('WAL_KEPT'),
+    check('ARCHIVE_UNREADABLE'),
+    check('WAL_NOT_KEPT'),
   ]),
   fault(46, 'PGSQL.lock is lost, stale, or cannot be written', [
     drill('restart'),
     test('unit/agent/rules/rejoin/former-primary.test.ts', 'lock'),
-    check('LOCK'),
+    check('FORMER_PRIMARY_LOCKED'),
   ]),
 ];
 
@@ -217,32 +217,32 @@ const loadFaults: readonly Fault[] = [
     test('harness/endings/endings.ts', 'the standby does not receive the end of the WAL'),
     simulationTest('slow checkpointer'),
   ]),
-  fault(51, 'the replication login fails at the new primary', [check('REPLICATION_LOGIN')]),
-  fault(52, 'a certificate has expired', [check('CERTIFICATES')]),
-  fault(53, 'a clock is an hour ahead', [check('CLOCKS'), simulationTest('clock jumps')]),
-  fault(54, 'a clock jumps back', [check('CLOCKS'), simulationTest('clock jumps')]),
-  fault(55, 'a name or an address has changed', [check('NAMES'), check('DRIFT')]),
+  fault(51, 'the replication login fails at the new primary', [check('REPLICATION_REFUSED')]),
+  fault(52, 'a certificate has expired', [check('CERTIFICATE_EXPIRES')]),
+  fault(53, 'a clock is an hour ahead', [check('CLOCKS_APART'), simulationTest('clock jumps')]),
+  fault(54, 'a clock jumps back', [check('CLOCKS_APART'), simulationTest('clock jumps')]),
+  fault(55, 'a name or an address has changed', [check('NAME_ELSEWHERE'), check('DRIFT')]),
   fault(56, 'a wrong or duplicate application_name', [
     drill('replication'),
     test('suites/differential/scenarios/replication.ts', 'whose name differs'),
-    check('STANDBYS_STREAM'),
+    check('STANDBY_DISCONNECTED'),
   ]),
   fault(
     57,
     'a client sets synchronous_commit=off',
-    [check('SYNCHRONOUS_COMMIT')],
+    [check('COMMITS_UNPROTECTED')],
     'a session is allowed to risk its own commits',
   ),
   fault(58, 'a slot is unused, and WAL grows', [
-    check('SLOTS_ACTIVE'),
-    check('SLOTS_LIMITED'),
-    check('SLOTS_OF_STANDBYS'),
+    check('SLOTS_UNUSED'),
+    check('SLOTS_UNLIMITED'),
+    check('SLOTS_UNUSED'),
   ]),
   fault(59, 'a slot is lost', [
     test('unit/agent/rules/sync/slots.test.ts', 'that is lost is recorded first'),
     test('unit/agent/rules/sync/slots.test.ts', 'that was dropped by hand'),
     test('harness/endings/data.ts', 'its slot may retain WAL'),
-    check('SLOTS_ACTIVE'),
+    check('SLOTS_UNUSED'),
   ]),
   fault(
     60,
@@ -250,7 +250,7 @@ const loadFaults: readonly Fault[] = [
     [],
     'the backup fails when its source stops; cfha rejoin starts again',
   ),
-  fault(61, 'an invalid setting is reloaded', [check('SETTINGS_RUNNING')]),
+  fault(61, 'an invalid setting is reloaded', [check('RESTART_PENDING')]),
   fault(62, 'a second failure during a rewind or a base backup', [
     test('suites/rejoin/run.ts', 'kill'),
     test('harness/endings/data.ts', 'loses its power during a base backup'),
@@ -303,26 +303,26 @@ const environmentFaults: readonly Fault[] = [
     test('suites/reports/cases/18-health-requests.ts', 'without a Host header'),
   ]),
   fault(75, 'the nodes, or the data, have collations of another version of glibc or ICU', [
-    check('GLIBC_ALIKE'),
-    check('ICU_ALIKE'),
-    check('COLLATIONS'),
+    check('COLLATIONS_DIFFER'),
+    check('COLLATIONS_DIFFER'),
+    check('COLLATION_CHANGED'),
     test(
       'suites/reports/cases/20-collations.ts',
       'a database has another version of its collation recorded than its server has',
     ),
   ]),
   fault(76, 'a tablespace is created in a directory that the standby does not have', [
-    check('TABLESPACES'),
+    check('TABLESPACE_MISSING'),
     test('suites/reports/cases/21-tablespace.ts', 'the standby lacks'),
   ]),
   fault(77, 'another unit, a Debian cluster or cron starts PostgreSQL at boot', [
-    check('OTHER_STARTERS'),
+    check('STARTED_ELSEWHERE'),
     test('suites/verify/faults.ts', 'starts PostgreSQL at boot'),
     test('suites/reports/cases/29-versioned-units.ts', 'units of any name'),
   ]),
   fault(78, 'needrestart or unattended upgrades restart the cluster’s services', [
-    check('NEEDRESTART'),
-    check('UNATTENDED_UPGRADES'),
+    check('AUTOMATIC_UPDATES'),
+    check('AUTOMATIC_UPDATES'),
     test('suites/reports/cases/30-needrestart.ts', 'are found'),
   ]),
   fault(79, 'the standby is lost in maintenance mode, with synchronous replication', [
@@ -370,11 +370,11 @@ const directoryFaults: readonly Fault[] = [
     test('suites/reports/cases/08-slot-made-again.ts', 'is made again'),
   ]),
   fault(90, 'a program of archive_command is only in /usr/local/bin', [
-    check('SERVER_ENVIRONMENT'),
+    check('ENVIRONMENT_IGNORED'),
     test('suites/reports/cases/10-server-path.ts', 'PATH leads to'),
   ]),
   fault(91, 'two PostgreSQL resources have the same tmpdir', [
-    check('DIRECTORIES_OWN'),
+    check('CONFIGURATION_UNSAFE'),
     test('suites/reports/cases/13-one-tmpdir.ts', 'a second resource'),
   ]),
   fault(92, 'configuration, certificates and keys are in the data directory of a node that is rewound or cloned', [
@@ -382,7 +382,7 @@ const directoryFaults: readonly Fault[] = [
     test('suites/reports/cases/14-own-files.ts', 'may not write a file'),
   ]),
   fault(93, 'a former primary retains a logical slot as a standby', [
-    check('SLOTS_OF_STANDBYS'),
+    check('SLOTS_UNUSED'),
     test('suites/reports/cases/15-logical-slots.ts', 'keeps a logical slot'),
   ]),
   fault(94, 'a logical slot must continue after a failover (PostgreSQL 17)', [
@@ -390,14 +390,14 @@ const directoryFaults: readonly Fault[] = [
     test('suites/reports/cases/19-synchronised-slots.ts', 'what synchronised slots need'),
   ]),
   fault(95, 'a node needs a base backup, and its data directory or its pg_wal is a mount point', [
-    check('COPY_POSSIBLE'),
+    check('CLONE_IMPOSSIBLE'),
     test('suites/reports/cases/23-place-of-a-copy.ts', 'a mount point in the data directory'),
   ]),
   fault(96, 'memory is full, and the kernel kills a process', [
     test('suites/reports/cases/31-oom-score.ts', 'protected from the OOM killer'),
   ]),
   fault(97, 'the service user is not a system user, and logs out', [
-    check('REMOVE_IPC'),
+    check('SHARED_MEMORY_REMOVED'),
     test('suites/reports/cases/32-remove-ipc.ts', 'RemoveIPC'),
   ]),
   fault(98, 'a reboot removes the statistics directory (before PostgreSQL 15)', [
@@ -432,12 +432,12 @@ const recoveryFaults: readonly Fault[] = [
 
 const primaryRoleFaults: readonly Fault[] = [
   fault(104, 'a program outside the cluster starts the former primary’s server at boot', [
-    check('OTHER_STARTERS'),
+    check('STARTED_ELSEWHERE'),
     simulationTest('power lost, started by a unit'),
     test('suites/reports/cases/01-server-runs-at-probe.ts', 'a unit starts the former primary’s server'),
   ]),
   fault(105, 'an old recovery target promotes the standby', [
-    check('SETTINGS_OUTRANKED'),
+    check('SETTING_OUTRANKS'),
     test('suites/reports/cases/03-recovery-target.ts', 'is left in postgresql.auto.conf'),
     test('suites/reports/cases/03-target-outranked.ts', 'recovery_target_action promote'),
   ]),
@@ -460,17 +460,17 @@ const primaryRoleFaults: readonly Fault[] = [
 
 const settingFaults: readonly Fault[] = [
   fault(110, 'postgresql.auto.conf or a later line overrides the agent’s settings', [
-    check('SETTINGS_OUTRANKED'),
+    check('SETTING_OUTRANKS'),
     test('suites/reports/cases/12-settings-outranked.ts', 'alter system on a standby'),
     test('suites/differential/scenarios/settings.ts', 'D61'),
   ]),
   fault(111, 'a standby has lower limits than its primary', [
-    check('SETTINGS_ALIKE'),
+    check('SETTINGS_DIFFER'),
     test('suites/reports/cases/25-limits-below.ts', 'smaller limits'),
     test('suites/reports/cases/25-smaller-settings.ts', 'the standby is promoted'),
   ]),
   fault(112, 'replay is slow, paused, delayed, or blocked by a query when the standby must be promoted', [
-    check('REPLAY'),
+    check('STANDBY_HINDERED'),
     test('suites/outages/cases/long-recovery.ts', 'promoted at the first attempt'),
     test('suites/reports/cases/24-replay-held-up.ts', 'conflicts with replay'),
   ]),

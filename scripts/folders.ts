@@ -22,7 +22,7 @@ const features = {
   sites: ['agent', 'backup', 'bootstrap', 'init', 'region', 'status', 'update', 'wal'],
   status: ['agent'],
   update: ['bootstrap', 'region', 'roles', 'status'],
-  verify: ['bootstrap', 'region', 'roles', 'sites', 'status'],
+  verify: ['bootstrap', 'region', 'roles', 'sites', 'status', 'watcher'],
   wal: [],
   watcher: ['agent', 'history', 'roles', 'status'],
 };

@@ -1,10 +1,11 @@
 // The result of `cfha verify` or `cfha sites verify`, from which all reports are generated.
 import type { DrillResult } from './drills/result.ts';
-import type { JudgedCheck } from '../status/judge/configuration/check.ts';
+import type { Severity } from '../status/judge/condition.ts';
+import { listFindings, type RatedVerdict } from '../status/judge/severity.ts';
 
 export type VerificationResult = {
   readonly subject: 'region' | 'pair';
-  readonly checks: readonly JudgedCheck[];
+  readonly verdicts: readonly RatedVerdict[];
   readonly drills: readonly DrillResult[];
   /** Why no drill could run; undefined if the drills have started, or were not requested. */
   readonly refused: string | undefined;
@@ -14,16 +15,17 @@ export type VerificationResult = {
   readonly endedMs: number;
 };
 
-/**
- * Returns a message that lists the failed critical checks; undefined if there are none. Any such failure prevents all
- * drills.
- */
+/** Returns the codes of the findings that have one of these severities, each once. */
+export function listCodes(verdicts: readonly RatedVerdict[], ...severities: readonly Severity[]): readonly string[] {
+  const findings = listFindings(verdicts).filter(({ severity }) => severities.includes(severity));
+  return [...new Set(findings.map(({ code }) => code))];
+}
+
+/** A critical finding prevents all drills. Returns undefined if there is none. */
 export function describeCriticalProblem({
   subject,
-  checks,
-}: Pick<VerificationResult, 'subject' | 'checks'>): string | undefined {
-  const critical = checks.filter(({ verdict, severity }) => verdict === 'broken' && severity === 'critical');
-  return critical.length === 0
-    ? undefined
-    : `the ${subject} is not healthy: ${critical.map(({ code }) => code).join(', ')}`;
+  verdicts,
+}: Pick<VerificationResult, 'subject' | 'verdicts'>): string | undefined {
+  const codes = listCodes(verdicts, 'critical');
+  return codes.length === 0 ? undefined : `the ${subject} is not healthy: ${codes.join(', ')}`;
 }

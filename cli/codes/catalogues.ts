@@ -12,8 +12,8 @@ import { statusCodes } from '../../meta/status/codes.ts';
 import type { CodeText } from '../../meta/status/declaration.ts';
 import { fillPlaceholders, type DocumentedMessage } from '../../explain/documented-message.ts';
 import { pairChecks } from '../../verify/sites/checks.ts';
-import { staticChecks } from '../../verify/static/checks.ts';
-import { pairCheckFaults, regionCheckFaults, type FaultsByCode } from './check-faults.ts';
+import { inspectionCodes } from '../../meta/status/inspection.ts';
+import { pairCheckFaults, type FaultsByCode } from './check-faults.ts';
 
 type Meaning = Pick<DocumentedMessage, 'code' | 'text' | 'remedy'>;
 export type Catalogue = Pick<DocumentedMessage, 'program' | 'page'> & {
@@ -72,7 +72,7 @@ export const catalogues = {
   verify: {
     program: 'cfha verify',
     page: 'docs/reference/checks.md',
-    meanings: listChecks(staticChecks, regionCheckFaults),
+    meanings: listProblems(inspectionCodes),
   },
   'sites-verify': {
     program: 'cfha sites verify',

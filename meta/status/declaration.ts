@@ -42,6 +42,9 @@ export type RegionCode = CodeText & {
   readonly isNodeLocal?: true;
 };
 
+/** `remedy` is plain text, as a finding prints it. `source`: the document, tool or measurement that shows the fault. */
+export type InspectionDeclaration = CodeText & Readonly<{ source: string; diagnosis?: DiagnosisTopic }>;
+
 export type ProblemAlert = {
   /** Clients cannot write, or data may be lost now. */
   readonly isCritical?: true;

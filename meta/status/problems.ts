@@ -257,6 +257,12 @@ export const statusProblems = {
     alert: { seconds: 15, drill: 'change the name of a machine in pcmk_host_map' },
     diagnosis: 'fencing',
   },
+  FENCE_RACE: {
+    text: 'the fencing delay is missing or too short, so after a partition two nodes can switch each other off',
+    remedy: 'Set `fencing.delay` as `cfha status` or `cfha verify` advises, and run `cfha apply REGION.yaml`.',
+    alert: { seconds: 300, drill: 'set a fencing delay below the time that the drill fence has measured' },
+    diagnosis: 'fencing',
+  },
   FENCING_FAILED: {
     text: 'the last fencing of a node has failed; while that node is lost, the cluster promotes nothing',
     remedy:
@@ -279,7 +285,7 @@ export const statusProblems = {
     isNodeLocal: true,
   },
   SLOTS_UNUSED: {
-    text: 'logical slots of a former primary retain WAL on a standby',
+    text: 'slots that no client reads retain WAL, such as the logical slots of a former primary',
     remedy: "Drop them if no client reads them: `select pg_drop_replication_slot('NAME')`.",
     alert: { seconds: 3600, drill: 'create a logical slot on the standby and do not read it' },
     diagnosis: 'wal',
@@ -335,8 +341,8 @@ export const statusProblems = {
     diagnosis: 'management',
   },
   CONFIGURATION_UNSAFE: {
-    text: 'a critical check of the cluster’s configuration fails, so a failover may go wrong',
-    remedy: 'Run the command that `cfha status` prints. `cfha explain` with the named check has the reason.',
+    text: 'an option, an operation or a constraint of the cluster lets a failover go wrong',
+    remedy: 'Run the command that `cfha status` prints.',
     alert: { seconds: 300, drill: 'delete the colocation of the virtual IP' },
     diagnosis: 'management',
   },

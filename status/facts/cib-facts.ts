@@ -1,4 +1,4 @@
-// Reads the parts of a CIB that the static checks judge.
+// Reads the parts of a CIB that the conditions of the configuration judge.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { children, type Values } from '../../lib/pacemaker/cib/element.ts';
 import { buildRegionView, type View } from '../../lib/pacemaker/cib/region-view.ts';

@@ -1,4 +1,4 @@
-// Queries of a CIB that several checks share.
+// Queries of a CIB that several conditions share.
 import { isSameAddress } from '../../lib/host/network/address.ts';
 import { findClusterOption } from '../../lib/pacemaker/cib/values.ts';
 import { isVirtualIp } from '../../lib/pacemaker/layout/region-vips.ts';

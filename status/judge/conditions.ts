@@ -1,5 +1,5 @@
 // Every condition of a healthy region. In each list the worst comes first, and a cause before its effects, because the
-// first remedy becomes the advice. Pure.
+// first remedy becomes the advice. `cfha verify` and `cfha diagnose` also select inspection-conditions.ts. Pure.
 import { placementTopic, savedCibTopic } from '../facts/topics/cluster.ts';
 import { deviceTestsTopic } from '../facts/topics/fencing.ts';
 import { lossyLinksTopic, reachTopic } from '../facts/topics/network.ts';
@@ -32,7 +32,7 @@ import {
   findWaitingCommits,
 } from './cluster/writability.ts';
 import { addDoubts, type Condition } from './condition.ts';
-import { configurationConditions } from './configuration/conditions.ts';
+import { configurationConditions } from './configuration-conditions.ts';
 import {
   drillConditionName,
   findFailedDrills,

@@ -2,7 +2,7 @@
 import type { ProblemCode } from '../../meta/status/problems.ts';
 import type { WarningCode } from '../../meta/status/warnings.ts';
 import type { Effect, Severity, Verdict } from './condition.ts';
-import { isUnknown, type AnyFinding } from './finding.ts';
+import { isUnknown, removeRepeatedFindings, type AnyFinding } from './finding.ts';
 
 export type RatedFinding = AnyFinding & { readonly severity: Severity };
 export type RatedVerdict = Pick<Verdict<RatedFinding>, 'name' | 'state' | 'findings'>;
@@ -42,8 +42,19 @@ function rateFinding(finding: AnyFinding, effect: Effect): Severity {
 }
 
 /** `severity`: that of the condition, if it declares one. */
-export function rateVerdict({ name, effect, state, findings }: Verdict<AnyFinding>, severity?: Severity): RatedVerdict {
+export function rateVerdict(
+  { name, effect, state, findings }: Omit<Verdict<AnyFinding>, 'maxAgeSeconds'>,
+  severity?: Severity,
+): RatedVerdict {
   return { name, state, findings: findings.map((one) => ({ ...one, severity: severity ?? rateFinding(one, effect) })) };
+}
+
+/** One fault may break two conditions, such as one of writing and one of a failover. The one with a remedy stands for it. */
+export function listFindings(verdicts: readonly RatedVerdict[]): readonly RatedFinding[] {
+  const all = verdicts.flatMap(({ findings }) => findings);
+  const isExplained = ({ code, todo }: RatedFinding): boolean =>
+    todo === undefined && all.some((other) => other.code === code && other.todo !== undefined);
+  return removeRepeatedFindings(all.filter((one) => !isExplained(one)));
 }
 
 export function hasFailed({ findings }: RatedVerdict): boolean {

@@ -5,7 +5,7 @@ import { parseDurationSeconds } from '../../lib/pacemaker/cib/values.ts';
 import { isSbdDevice } from '../../lib/pacemaker/fencing/device.ts';
 import type { CibFacts } from '../../status/facts/cib-facts.ts';
 import { listFenceDevices, readFencingProperty } from '../../status/facts/cib-queries.ts';
-import type { NodeFacts } from '../static/facts.ts';
+import type { InspectedHost } from '../../status/facts/inspection.ts';
 
 /** Seconds without an acknowledged write, for each kind of failure of the primary. */
 export type GapLimits = Readonly<Record<'switchover' | 'crash' | 'freeze' | 'nodeLoss', number>>;
@@ -26,7 +26,7 @@ const freezeDetectionSeconds = 10;
  * Returns how long clients may wait in each kind of drill. The limits depend on whether and how cfha-watcher.service
  * runs on the nodes, on Corosync's timeouts, and on the fencing delay.
  */
-export function calculateGapLimits(cib: CibFacts, nodes: readonly NodeFacts[]): GapLimits {
+export function calculateGapLimits(cib: CibFacts, nodes: readonly InspectedHost[]): GapLimits {
   const sbdSeconds = calculateSbdFencingSeconds(cib);
   if (nodes.some(({ watcher }) => watcher === undefined))
     return { ...limitsWithoutWatcher, nodeLoss: limitsWithoutWatcher.nodeLoss + sbdSeconds };
@@ -45,7 +45,7 @@ export function calculateGapLimits(cib: CibFacts, nodes: readonly NodeFacts[]): 
  * Returns the seconds until Corosync reports a lost node: the token timeout and the consensus timeout. A quorum device
  * votes only when it has given up that node, after 1.2 times its own timeout.
  */
-function calculateLossDetectionSeconds({ corosync }: NodeFacts): number {
+function calculateLossDetectionSeconds({ corosync }: InspectedHost): number {
   const tokenMs = Number(corosync['runtime.config.totem.token'] ?? 3000);
   const voteMs =
     corosync['quorum.device.model'] === undefined ? 0 : 1.2 * Number(corosync['quorum.device.timeout'] ?? 10_000);

@@ -7,7 +7,7 @@ import { pollUntilGood } from '../drills/polling.ts';
 import type { DrillContext, SystemUnderTest } from '../drills/system.ts';
 import { clusterLogPatterns } from '../measure/phases.ts';
 import { listFenceDevices } from '../../status/facts/cib-queries.ts';
-import { collectFacts, readCibFromAnyNode } from '../static/facts-collection.ts';
+import { inspectNodes, readCibFromAnyNode } from '../static/inspection.ts';
 import type { NodeState, RegionBaseline } from './drill.ts';
 import { findAgreedPrimary, describeRegion, hasRebooted, findRegionProblems, findViewProblems } from './observation.ts';
 import { observeRegion } from './node-states.ts';
@@ -71,7 +71,7 @@ export function waitForHealthyCib(hosts: Hosts, resource: string | undefined): P
 }
 
 async function readHealthyCib(hosts: Hosts, resource: string | undefined): Promise<CibFacts | string> {
-  const cib = await readCibFromAnyNode(hosts, resource);
+  const { cib } = await readCibFromAnyNode(hosts, resource);
   const { view } = cib;
   const names = view.nodes.map(({ name }) => name);
   // The caller takes the roles from `view`, which is outdated if the region recovers before the nodes are observed.
@@ -84,7 +84,7 @@ async function readDrillBaseline(options: RegionSystemOptions): Promise<RegionBa
   const { context, resource, database, onNode } = options;
   const healthy = await readHealthyCib(context.hosts, resource);
   if (typeof healthy === 'string') return healthy;
-  const facts = await collectFacts(context.hosts, resource);
+  const facts = await inspectNodes(context.hosts, resource);
   const problems = findViewProblems(facts.cib.view);
   if (problems.length > 0) return describeProblems(problems);
   return buildRegionBaseline({ ...facts, database, onNode }) ?? describeProblems(['no standby can be promoted']);

@@ -14,9 +14,8 @@ import { runOnHost } from '../drills/steps.ts';
 import type { DrillContext } from '../drills/system.ts';
 import { describeCriticalProblem, type VerificationResult } from '../verification-result.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
-import { judgeStaticChecks } from '../static/checks.ts';
-import { collectFacts } from '../static/facts-collection.ts';
-import type { NodeFacts, VerifyFacts } from '../static/facts.ts';
+import { judgeInspection, type InspectionFacts } from '../../status/judge/inspection-judgement.ts';
+import { inspectRegion } from '../static/inspection.ts';
 import type { RegionDrill, RegionBaseline } from './drill.ts';
 import { buildSwitchoverStep } from './drills/planned.ts';
 import { buildRegionBaseline } from './situation.ts';
@@ -31,25 +30,25 @@ export type VerifyRegionOptions = {
   readonly database: string;
   readonly onNode: string | undefined;
   readonly resource: string | undefined;
-  readonly differences: Pick<VerifyFacts, 'drift'>;
+  readonly differences: Pick<InspectionFacts, 'drift'>;
   readonly region: string;
   readonly progress: (result: DrillResult) => void;
 };
 
-export type RegionVerificationResult = VerificationResult & { readonly facts: Omit<VerifyFacts, 'drift'> };
+export type RegionVerificationResult = VerificationResult & { readonly facts: InspectionFacts };
 
 export async function planRegionDrills(
   verification: VerifyRegionOptions,
 ): Promise<DrillPlan<RegionVerificationResult>> {
   const beganMs = timeOfDayMs();
   const { context, resource, differences } = verification;
-  const facts = await collectFacts(context.hosts, resource);
+  const facts = await inspectRegion(context.hosts, resource);
   const repeatsProof = verification.drills.some(({ record }) => record !== undefined);
   // Only the drill `fence` ends these problems, so they must not prevent it.
-  const nodes = repeatsProof ? facts.nodes.map(forgetMissingProof) : facts.nodes;
+  const awaited = repeatsProof ? [drillConditionName, proofConditionName] : [];
   const checked: RegionVerificationResult = {
     subject: 'region',
-    checks: judgeStaticChecks({ ...facts, ...differences, nodes }),
+    verdicts: judgeInspection({ ...facts, ...differences }).filter(({ name }) => !awaited.includes(name)),
     facts,
     beganMs,
     endedMs: timeOfDayMs(),
@@ -70,13 +69,6 @@ export async function planRegionDrills(
   const heading = `Region ${verification.region}: the primary is ${primary}. These drills will run one after the other.`;
   const run = () => withDrillMark(context, facts.cib.view, () => runRegionDrills(verification, checked, baseline));
   return { checked, ready: { heading, losses, run } };
-}
-
-function forgetMissingProof({ status, ...node }: NodeFacts): NodeFacts {
-  const conditions = status?.conditions?.filter(
-    ({ name }) => name !== drillConditionName && name !== proofConditionName,
-  );
-  return { ...node, status: status && { ...status, conditions } };
 }
 
 async function runRegionDrills(

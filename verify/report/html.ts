@@ -1,14 +1,13 @@
 // The report of `cfha verify` as one self-contained HTML file: verdict, problems, a timeline for each drill, evidence,
 // versions and configuration.
-import { isFailedCheck } from '../static/checks.ts';
 import type { DrillResult, DrillMeasurements } from '../drills/result.ts';
-import type { JudgedCheck } from '../../status/judge/configuration/check.ts';
+import { isUnknown } from '../../status/judge/finding.ts';
+import { listFindings, type RatedVerdict } from '../../status/judge/severity.ts';
 import type { VerificationResult } from '../verification-result.ts';
 import type { RegionVerificationResult } from '../region/verify.ts';
-import { formatVerdictCounts } from './static-text.ts';
+import { describeRemedy, formatVerdictCounts, nameOutcome } from './static-text.ts';
 import { hideSecretsInSetting } from '../../lib/host/log.ts';
 import { formatElement as e, escapeMarkup } from '../../lib/markup.ts';
-import { getOwn } from '../../lib/own-property.ts';
 import { formatPhases, judgeVerification, warnOfHangingClients } from './text.ts';
 import { drawLegend, drawTimeline } from './timeline.ts';
 import { regionDrills } from '../region/drills/order.ts';
@@ -104,26 +103,22 @@ function formatDrill(
   ].join('\n');
 }
 
-function formatCheckTable(checks: readonly JudgedCheck[]): string {
-  const rows = checks.map((check) => {
-    const { code, severity, verdict, says, evidence } = check;
-    const kind = isFailedCheck(check) ? 'broken-verdict' : verdict === 'held' ? 'held' : 'skipped';
-    return [
-      e('code', {}, escapeMarkup(code)),
-      severity,
-      e('span', { class: kind }, verdict === 'broken' && !isFailedCheck(check) ? 'advised' : verdict),
-      escapeMarkup(says),
-      escapeMarkup(evidence.join('; ')),
-    ];
-  });
-  return formatTable(rows, ['code', 'severity', 'verdict', 'condition', 'evidence']);
+const outcomeCssClasses = { held: 'held', broken: 'broken-verdict', advised: 'skipped', unknown: 'skipped' } as const;
+
+function formatConditionTable(verdicts: readonly RatedVerdict[]): string {
+  const rows = verdicts.map((verdict) => [
+    e('code', {}, escapeMarkup(verdict.name)),
+    e('span', { class: outcomeCssClasses[nameOutcome(verdict)] }, nameOutcome(verdict)),
+    escapeMarkup(verdict.findings.map(({ code, severity, says }) => `${code} (${severity}): ${says}`).join('; ')),
+  ]);
+  return formatTable(rows, ['condition', 'verdict', 'findings']);
 }
 
 function formatProblems(findings: VerificationResult): string {
-  const { checks, drills, changed, refused } = findings;
-  const broken = checks
-    .filter(({ verdict }) => verdict === 'broken')
-    .map(({ code, evidence, remedy }) => `${code}: ${evidence.join('; ')}. Remedy: ${remedy}`);
+  const { verdicts, drills, changed, refused } = findings;
+  const broken = listFindings(verdicts)
+    .filter((one) => !isUnknown(one))
+    .map((one) => `${one.code}: ${one.says}. Remedy: ${describeRemedy(one)}`);
   const bad = drills
     .filter(({ verdict }) => verdict === 'broken' || verdict === 'not played')
     .map(({ name, because }) => `drill ${name}: ${because.join('; ')}`);
@@ -161,11 +156,10 @@ const verdictLegend =
   'held: passed. broken: failed. refused: skipped, because the drill does not suit these servers. not played: could not run. ' +
   'A gap is a time in which the client could not write. Lost counts acknowledged writes that are missing afterwards.';
 
-function formatConfiguration({ facts: { cib, nodes } }: RegionVerificationResult): string {
-  const versions = nodes.map(({ node, versions: of }) => [
-    escapeMarkup(node),
-    ...['postgres', 'pacemaker', 'corosync', 'cfha'].map((what) => escapeMarkup(getOwn(of, what) ?? '')),
-  ]);
+function formatConfiguration({ facts: { cib, hosts } }: RegionVerificationResult): string {
+  const versions = hosts.map(({ node, files, versions: { pacemaker, corosync, cfha } }) =>
+    [node, files?.postgresVersion ?? '', pacemaker, corosync, cfha].map(escapeMarkup),
+  );
   const pairs = (of: Readonly<Record<string, string>>) =>
     Object.entries(of).map(([name, value]) => [
       e('code', {}, escapeMarkup(name)),
@@ -207,7 +201,7 @@ export function formatHtmlReport(
   findings: VerificationResult,
   { title, drills: known, nodes, configuration: setting }: ReportPage,
 ): string {
-  const { drills, checks, beganMs, endedMs } = findings;
+  const { drills, verdicts, beganMs, endedMs } = findings;
   const when = `${new Date(beganMs).toISOString().slice(0, 16).replace('T', ' ')} UTC, ${((endedMs - beganMs) / 60_000).toFixed(1)} minutes`;
   const summary = drills.map(({ name, verdict, played }) => [
     e('a', { href: `#${name}` }, name),
@@ -231,8 +225,8 @@ export function formatHtmlReport(
         ]),
     formatUntested(findings, known),
     e('h2', {}, 'Checks'),
-    e('p', {}, escapeMarkup(formatVerdictCounts(checks))),
-    formatCheckTable(checks),
+    e('p', {}, escapeMarkup(formatVerdictCounts(verdicts))),
+    formatConditionTable(verdicts),
     e('h2', {}, 'Versions and configuration'),
     setting,
   ];

@@ -1,28 +1,24 @@
-// The report of `cfha verify` as JUnit XML: each check and each drill is a test case.
-import { isFailedCheck } from '../static/checks.ts';
+// The report of `cfha verify` as JUnit XML: each condition and each drill is a test case.
 import type { DrillResult } from '../drills/result.ts';
-import type { JudgedCheck } from '../../status/judge/configuration/check.ts';
+import { hasFailed, type RatedVerdict } from '../../status/judge/severity.ts';
 import type { VerificationResult } from '../verification-result.ts';
 import { formatElement, escapeMarkup } from '../../lib/markup.ts';
+import { describeRemedy } from './static-text.ts';
 import { formatDrillResult } from './text.ts';
 
 type TestCase = { readonly xml: string; readonly failed: boolean; readonly skipped: boolean; readonly seconds: number };
 
-function createCheckCase(check: JudgedCheck): TestCase {
-  const { code, says, verdict, evidence, remedy } = check;
-  const failed = isFailedCheck(check);
-  const skipped = !failed && verdict !== 'held';
-  const inner = failed
-    ? [formatElement('failure', { message: says }, escapeMarkup(`${evidence.join('\n')}\nremedy: ${remedy}`))]
-    : skipped
-      ? [formatElement('skipped', { message: evidence.join('; ') })]
-      : [];
-  return {
-    xml: formatElement('testcase', { classname: 'checks', name: `${code}: ${says}`, time: 0 }, ...inner),
-    failed,
-    skipped,
-    seconds: 0,
-  };
+function createConditionCase(verdict: RatedVerdict): TestCase {
+  const { name, state, findings } = verdict;
+  const failed = hasFailed(verdict);
+  const skipped = !failed && state !== 'holds';
+  const message = findings.map(({ code, says }) => `${code}: ${says}`).join('; ');
+  const remedies = findings.map((one) => `remedy: ${describeRemedy(one)}`).join('\n');
+  const inner = [];
+  if (failed) inner.push(formatElement('failure', { message }, escapeMarkup(remedies)));
+  if (skipped) inner.push(formatElement('skipped', { message }));
+  const xml = formatElement('testcase', { classname: 'checks', name, time: 0 }, ...inner);
+  return { xml, failed, skipped, seconds: 0 };
 }
 
 function createDrillCase(result: DrillResult): TestCase {
@@ -75,7 +71,7 @@ function formatSuite(name: string, cases: readonly TestCase[]): string {
 export function formatJunitReport(outcome: VerificationResult): string {
   const drills = [...outcome.drills.map(createDrillCase), ...createUnchangedStateCase(outcome)];
   const suites = [
-    formatSuite('cfha verify: checks', outcome.checks.map(createCheckCase)),
+    formatSuite('cfha verify: checks', outcome.verdicts.map(createConditionCase)),
     ...(drills.length > 0 ? [formatSuite('cfha verify: drills', drills)] : []),
   ];
   return `<?xml version="1.0" encoding="UTF-8"?>\n${formatElement('testsuites', { name: 'cfha verify' }, ...suites.map((one) => `\n${one}`), '\n')}\n`;

@@ -1,44 +1,56 @@
-// The results of the static checks for a terminal.
-import { isFailedCheck } from '../static/checks.ts';
-import type { JudgedCheck } from '../../status/judge/configuration/check.ts';
+// The verdicts of the conditions for a terminal.
+import { cleanLine } from '../../lib/host/foreign-text.ts';
+import { getOwn } from '../../lib/own-property.ts';
+import { inspectionCodes } from '../../meta/status/inspection.ts';
+import { isUnknown, type AnyFinding } from '../../status/judge/finding.ts';
+import { hostLossConditionName } from '../../status/judge/inspection-conditions.ts';
+import { hasFailed, listFindings, type RatedFinding, type RatedVerdict } from '../../status/judge/severity.ts';
+import { formatRemedy } from '../../status/report/wording.ts';
 
-const verdictMarks = { held: 'ok  ', broken: 'FAIL', unknown: '?   ', 'without object': '-   ' } as const;
+export function describeRemedy({ code, todo }: AnyFinding): string {
+  return todo === undefined ? `see cfha status, and cfha explain ${code}` : formatRemedy(todo);
+}
 
-function formatBrokenCheck(check: JudgedCheck): readonly string[] {
-  const { code, severity, says, evidence, remedy, source } = check;
+/** `advised`: broken, but only with findings of the severity `advice`. */
+export function nameOutcome(verdict: RatedVerdict): 'held' | 'broken' | 'advised' | 'unknown' {
+  if (hasFailed(verdict)) return 'broken';
+  if (verdict.state === 'broken') return 'advised';
+  return verdict.state === 'holds' ? 'held' : 'unknown';
+}
+
+function formatFinding(finding: RatedFinding): readonly string[] {
+  const { code, severity, says } = finding;
+  const source = getOwn(inspectionCodes, code)?.source;
   return [
-    `${isFailedCheck(check) ? 'FAIL' : 'note'} ${code} (${severity}): ${says}`,
-    ...evidence.map((line) => `       found: ${line}`),
-    `       remedy: ${remedy}`,
-    `       source: ${source}`,
+    `${severity === 'advice' ? 'note' : 'FAIL'} ${code} (${severity}): ${cleanLine(says, 2000)}`,
+    `       remedy: ${cleanLine(describeRemedy(finding), 2000)}`,
+    ...(source === undefined ? [] : [`       source: ${source}`]),
   ];
 }
 
-function formatCheck({ verdict, code, says, evidence }: JudgedCheck): string {
-  const why = verdict === 'unknown' ? `: ${evidence.join('; ')}` : '';
-  return `${verdictMarks[verdict]} ${code}: ${says}${why}`;
+function formatUnbroken({ name, state, findings }: RatedVerdict): string {
+  if (state === 'holds') return `ok   ${name}`;
+  return cleanLine(`?    ${[name, ...findings.map(({ says }) => says)].join(': ')}`, 2000);
 }
 
 /**
- * Returns the failed checks and a summary. With `all`, the text also lists the other checks. Those come first, so that
- * the failed checks stay on the screen.
+ * Returns the findings and a summary. With `all`, the text also lists the other conditions. Those come first, so that
+ * the findings stay on the screen.
  */
-export function formatChecks(judged: readonly JudgedCheck[], all: boolean): string {
-  const bad = judged.filter(({ verdict }) => verdict === 'broken');
-  // HOST_LOSS is printed with either answer, because an administrator must know which one applies.
-  const rest = judged.filter(({ verdict, code }) =>
-    all ? verdict !== 'broken' : verdict === 'held' && code === 'HOST_LOSS',
+export function formatVerdicts(verdicts: readonly RatedVerdict[], all: boolean): string {
+  // Administrators must know whether the loss of a host needs them, so that has a line with either answer.
+  const unbroken = verdicts.filter(({ name, state }) =>
+    all ? state !== 'broken' : state === 'holds' && name === hostLossConditionName,
   );
-  return [...rest.map(formatCheck), ...bad.flatMap(formatBrokenCheck), formatVerdictCounts(judged), ''].join('\n');
+  const faults = listFindings(verdicts).filter((one) => !isUnknown(one));
+  return [...unbroken.map(formatUnbroken), ...faults.flatMap(formatFinding), formatVerdictCounts(verdicts), ''].join(
+    '\n',
+  );
 }
 
-/**
- * Returns how many checks have each verdict. `held` counts passed checks, and `advised` counts failed checks of the
- * severity `advice`.
- */
-export function formatVerdictCounts(judged: readonly JudgedCheck[]): string {
-  const count = (verdict: JudgedCheck['verdict']) => judged.filter((one) => one.verdict === verdict).length;
-  const fails = judged.filter(isFailedCheck).length;
-  const notes = count('broken') - fails;
-  return `${String(judged.length)} checks: ${String(count('held'))} held, ${String(fails)} broken, ${String(notes)} advised, ${String(count('without object'))} not applicable, ${String(count('unknown'))} unknown`;
+export function formatVerdictCounts(verdicts: readonly RatedVerdict[]): string {
+  const counts = (['held', 'broken', 'advised', 'unknown'] as const).map(
+    (outcome) => `${verdicts.filter((one) => nameOutcome(one) === outcome).length} ${outcome}`,
+  );
+  return `${verdicts.length} conditions: ${counts.join(', ')}`;
 }

@@ -1,9 +1,9 @@
 // The report of `cfha verify` for a terminal.
-import { isFailedCheck } from '../static/checks.ts';
+import { hasFailed } from '../../status/judge/severity.ts';
 import type { Drill } from '../drills/drill.ts';
 import type { DrillResult, DrillMeasurements } from '../drills/result.ts';
-import type { VerificationResult } from '../verification-result.ts';
-import { formatVerdictCounts, formatChecks } from './static-text.ts';
+import { listCodes, type VerificationResult } from '../verification-result.ts';
+import { formatVerdictCounts, formatVerdicts } from './static-text.ts';
 
 const verdictMarks = { held: 'ok  ', broken: 'FAIL', refused: '-   ', 'not played': '-   ' } as const;
 
@@ -34,21 +34,21 @@ export type VerificationVerdict = { readonly code: 0 | 1 | 2; readonly says: str
 
 /** Returns a summary and the exit code. 0: all checks and drills passed; 1: one failed; 2: no drill could run. */
 export function judgeVerification(outcome: VerificationResult): VerificationVerdict {
-  const { checks, drills, refused } = outcome;
-  if (refused !== undefined && !checks.some(isFailedCheck)) return { code: 2, says: `no drill was run: ${refused}` };
+  const { verdicts, drills, refused } = outcome;
+  if (refused !== undefined && !verdicts.some(hasFailed)) return { code: 2, says: `no drill was run: ${refused}` };
   const why = listFailures(outcome);
   if (why.length > 0) return { code: 1, says: `failed: ${why.join('; ')}` };
-  if (drills.length === 0) return { code: 0, says: `all checks held; ${formatVerdictCounts(checks)}` };
+  if (drills.length === 0) return { code: 0, says: `all checks held; ${formatVerdictCounts(verdicts)}` };
   const played = drills.filter(({ verdict }) => verdict === 'held').length;
   return {
     code: 0,
-    says: `passed: ${String(played)} of ${String(drills.length)} drills were run, and all held; ${formatVerdictCounts(checks)}`,
+    says: `passed: ${String(played)} of ${String(drills.length)} drills were run, and all held; ${formatVerdictCounts(verdicts)}`,
   };
 }
 
-function listFailures({ subject, checks, drills, refused, changed }: VerificationResult): readonly string[] {
+function listFailures({ subject, verdicts, drills, refused, changed }: VerificationResult): readonly string[] {
   const bad = drills.filter(({ verdict }) => verdict === 'broken' || verdict === 'not played').map(({ name }) => name);
-  const broken = checks.filter(isFailedCheck).map(({ code }) => code);
+  const broken = listCodes(verdicts, 'critical', 'warning');
   const when = (is: boolean, says: string) => (is ? [says] : []);
   return [
     ...when(broken.length > 0, `checks: ${broken.join(', ')}`),
@@ -66,9 +66,9 @@ export function warnOfHangingClients({ drills }: VerificationResult): readonly s
 }
 
 export function formatVerificationResult(outcome: VerificationResult): string {
-  const { subject, checks, changed, beganMs, endedMs } = outcome;
+  const { subject, verdicts, changed, beganMs, endedMs } = outcome;
   return [
-    ...(checks.some(isFailedCheck) ? [formatChecks(checks, false)] : []),
+    ...(verdicts.some(hasFailed) ? [formatVerdicts(verdicts, false)] : []),
     ...warnOfHangingClients(outcome),
     ...(changed ?? []).map((line) => `changed: ${line}`),
     ...(changed?.length === 0

@@ -3,23 +3,20 @@
 import { lagLimits } from '../../lib/postgres/lag-limits.ts';
 import { formatSize } from '../../lib/units/size.ts';
 import { formatRetention } from '../../sites/wal-retention/policy.ts';
-import type { JudgedCheck, Check } from '../../status/judge/configuration/check.ts';
-import {
-  passIf,
-  failIfProblems,
-  createUnknownVerdict,
-  createInapplicableVerdict,
-} from '../../status/judge/configuration/check.ts';
+import { act } from '../../status/judge/finding.ts';
+import type { RatedVerdict } from '../../status/judge/severity.ts';
+import type { Check } from './check.ts';
+import { passIf, failIfProblems, createUnknownVerdict, createInapplicableVerdict } from './check.ts';
 import { acceptsWrites, isStreaming, type PairFacts, type SiteFacts } from './observation.ts';
 import {
   createBothSitesJudge,
   createEqualValueJudge,
   judgeEachSite,
-  listConditionChecks,
+  listStatusVerdicts,
   type AnsweringSite,
 } from './judges.ts';
 
-export type PairCheck = Omit<Check<PairFacts>, 'asks'>;
+export type PairCheck = Check<PairFacts>;
 
 const splitFields = (text: string | undefined): readonly string[] => (text ?? '').split(' ').filter(Boolean);
 
@@ -293,10 +290,12 @@ export const pairChecks: readonly PairCheck[] = [
   },
 ];
 
-export function judgePairChecks(facts: PairFacts): readonly JudgedCheck[] {
-  return [...pairChecks, ...listConditionChecks(facts)].map(({ judge, ...check }) => ({
-    ...check,
-    asks: 'nodes',
-    ...judge(facts),
-  }));
+export function judgePairChecks(facts: PairFacts): readonly RatedVerdict[] {
+  const own = pairChecks.map(({ code, severity, remedy, judge }): RatedVerdict => {
+    const { verdict, evidence } = judge(facts);
+    const name = code.toLowerCase();
+    if (verdict !== 'broken') return { name, state: verdict === 'unknown' ? 'unknown' : 'holds', findings: [] };
+    return { name, state: 'broken', findings: evidence.map((says) => ({ code, severity, says, todo: act(remedy) })) };
+  });
+  return [...own, ...listStatusVerdicts(facts)];
 }

@@ -30,8 +30,8 @@ import type { DrillContext } from '../drills/system.ts';
 import { formatJsonReport } from '../report/json.ts';
 import { formatDrillList, formatVerificationResult, formatDrillResult, judgeVerification } from '../report/text.ts';
 import type { DatabaseTarget } from '../client/session.ts';
-import { formatChecks } from '../report/static-text.ts';
-import { isFailedCheck } from '../static/checks.ts';
+import { formatVerdicts } from '../report/static-text.ts';
+import { hasFailed } from '../../status/judge/severity.ts';
 import {
   createTimedLog,
   expectNoOtherChange,
@@ -199,9 +199,9 @@ function printReport(
 ): number {
   if (!writeReports(findings, { ...options, page: createPairPage(findings, spec) }, err)) return 2;
   if (options.json) out(formatJsonReport(findings));
-  else out(options.static ? formatChecks(findings.checks, options.all) : formatVerificationResult(findings));
+  else out(options.static ? formatVerdicts(findings.verdicts, options.all) : formatVerificationResult(findings));
   if (stopping()) return 130;
-  return options.static ? Number(findings.checks.some(isFailedCheck)) : judgeVerification(findings).code;
+  return options.static ? Number(findings.verdicts.some(hasFailed)) : judgeVerification(findings).code;
 }
 
 /**

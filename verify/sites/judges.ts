@@ -1,9 +1,11 @@
 // Combines the facts of both sites into the verdict of one check. Pure.
 import { getOwn } from '../../lib/own-property.ts';
 import { combineSiteReports } from '../../sites/status/pair-report.ts';
-import type { Check, CheckVerdict } from '../../status/judge/configuration/check.ts';
-import { passIfEqual, failIfProblems, createUnknownVerdict } from '../../status/judge/configuration/check.ts';
-import { buildConditionChecks } from '../static/checks/conditions.ts';
+import type { CheckVerdict } from './check.ts';
+import { passIfEqual, failIfProblems, createUnknownVerdict } from './check.ts';
+import { act } from '../../status/judge/finding.ts';
+import { rateVerdict, type RatedVerdict } from '../../status/judge/severity.ts';
+import { readCause } from '../../status/report/wording.ts';
 import type { PairFacts, SiteAnswer, SiteFacts } from './observation.ts';
 
 export type AnsweringSite = { readonly host: string } & SiteFacts;
@@ -48,10 +50,24 @@ export const judgeEachSite = (
     held,
   );
 
-/** Returns the conditions of the status as checks; none unless both sites report their evidence. */
-export function listConditionChecks(facts: PairFacts): readonly Check<PairFacts>[] {
+/** Returns the verdicts of the status; none unless both sites report their evidence. */
+export function listStatusVerdicts(facts: PairFacts): readonly RatedVerdict[] {
   const sites = listAnsweringSites(facts).filter(({ status }) => status.evidence !== undefined);
   // The check ROLES judges the direction, and `failover.automatic: false` is no fault.
   const conditions = combineSiteReports(sites).conditions.filter(({ name }) => name !== 'takeover_automatic');
-  return sites.length < 2 ? [] : buildConditionChecks(() => conditions);
+  if (sites.length < 2) return [];
+  return conditions.map(({ name, effect, state, findings }) =>
+    rateVerdict({
+      name,
+      effect,
+      state,
+      findings: findings.map((one) => ({
+        code: one.code,
+        node: one.node ?? undefined,
+        answer: one.answer ?? undefined,
+        says: readCause(one),
+        todo: one.todo === '' ? undefined : act(one.todo),
+      })),
+    }),
+  );
 }

@@ -3,7 +3,7 @@ import { opendirSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { z } from 'zod';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
-import { readOrUndefined } from '../../lib/host/files/bounded-read.ts';
+import { readOrUndefined, readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
 import { exists, listDirectory } from '../../lib/host/files/disk.ts';
 import { execAs, findUser, type User } from '../../lib/host/identity.ts';
 import { defineNodeCall } from '../../lib/host/node-calls/call.ts';
@@ -13,8 +13,14 @@ import { measureFileSystem } from '../../node/facts/file-system.ts';
 import type { PairSpec } from '../../sites/config/schema.ts';
 import type { SiteName } from '../../sites/config/site-name.ts';
 import { ownStatusVariable } from '../../sites/paths.ts';
-import { awaitAll, readOutput, readUserName, textsSchema, valuesSchema } from '../static/readers/programs.ts';
-import { findServerLogin, queryValues } from '../static/readers/server.ts';
+import { awaitAll, readOutput, readUserName } from '../../status/collect/inspection/programs.ts';
+import { isPidInUse } from '../../lib/host/processes/processes.ts';
+import { parseJson } from '../../lib/json.ts';
+import { limits } from '../../lib/limits.ts';
+import { findPassword } from '../../lib/postgres/client/passfile.ts';
+import { query, type ConnectionTarget } from '../../lib/postgres/client/session.ts';
+import { parsePidFile } from '../../lib/postgres/server/pidfile.ts';
+import { recordOf } from '../../lib/record-schema.ts';
 
 const requestSchema = z.object({
   programs: z.string(),
@@ -39,7 +45,7 @@ export function buildSiteRequest({ postgres, database, archive }: PairSpec, site
 export const siteFactsCall = defineNodeCall({
   name: 'verify-site',
   request: requestSchema,
-  answer: z.object({ answers: valuesSchema, statusJson: z.string() }),
+  answer: z.object({ answers: recordOf(z.string()), statusJson: z.string() }),
   run: async (site, { exec }) => {
     const user = await findUser(site.user, exec);
     const ask = (question: string, unit: string) => readOutput(exec, 'systemctl', question, `${unit}.service`);
@@ -55,6 +61,42 @@ export const siteFactsCall = defineNodeCall({
     return { answers: { cfha, cron, boot, watch: watch.join(' ').trim(), ...ofUser }, statusJson: status.stdout };
   },
 });
+
+type LocalServer = Readonly<{ pgdata: string; port: number; socket?: string | undefined }>;
+
+/** Returns the login that psql would make for this user; undefined if no server runs. */
+function findServerLogin({ pgdata, port, socket }: LocalServer, user: User): ConnectionTarget | undefined {
+  const read = (file: string) => readTextIfSmall(file, limits.configFile.max) ?? '';
+  const pidFile = parsePidFile(read(`${pgdata}/postmaster.pid`));
+  if (pidFile === undefined || !isPidInUse(pidFile.pid)) return undefined;
+  const host = [socket, pidFile.socketDirectory].find(Boolean) ?? '/var/run/postgresql';
+  const login = { user: user.name, database: 'postgres' };
+  const passfile = read(`${user.home}/.pgpass`);
+  const [password] = [host, 'localhost'].flatMap(
+    (one) => findPassword(passfile, { ...login, host: one, port: String(port) }) ?? [],
+  );
+  return {
+    ...login,
+    host,
+    port,
+    password,
+    passwords: 'password',
+    application: 'cfha verify',
+    as: user,
+    owner: true,
+    settings: { default_transaction_read_only: undefined }, // a check reads the server's own value
+    timeoutMs: 20_000,
+    maxBytes: 1024 * 1024,
+  };
+}
+
+/** Returns the value of each statement, up to the first that fails. */
+async function queryValues(target: ConnectionTarget, statements: readonly string[]): Promise<unknown[]> {
+  const answers = await query(target, (done) => statements[done.length]);
+  return answers
+    .flatMap((answer) => ('rows' in answer ? [answer.rows[0]?.['value']] : []))
+    .map((value) => (typeof value === 'string' ? parseJson(value) : undefined));
+}
 
 const archiverQuery = `SELECT to_json(archived_count || ' ' || ((last_failed_time IS NULL OR coalesce(last_archived_time > last_failed_time, false))
  AND ${archiveStallSql} IS NULL)) AS value
@@ -96,7 +138,7 @@ async function describePermissions(exec: Exec, { mode, uid }: Readonly<{ mode: n
 export const siteInventoryCall = defineNodeCall({
   name: 'verify-inventory',
   request: z.object({}),
-  answer: textsSchema,
+  answer: z.array(z.string()),
   run: async (_, { exec }) => {
     const listing = ['list-units', '--no-legend', '--plain', '--state=active', 'cfha-global*', 'postgresql*'];
     const units = (await readOutput(exec, 'systemctl', ...listing)).match(/^\S+/gm) ?? [];

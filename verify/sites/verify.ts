@@ -34,10 +34,10 @@ export type PairVerificationResult = VerificationResult & { readonly facts: Pair
 export async function checkPair(hosts: Hosts, spec: PairSpec): Promise<PairVerificationResult> {
   const beganMs = timeOfDayMs();
   const facts = await readPairFacts(hosts, spec);
-  const checks = judgePairChecks(facts);
+  const verdicts = judgePairChecks(facts);
   return {
     subject: 'pair',
-    checks,
+    verdicts,
     drills: [],
     refused: undefined,
     changed: undefined,

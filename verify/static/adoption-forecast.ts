@@ -1,49 +1,37 @@
-// Runs the static checks before `cfha adopt`, so that its plan names each critical failure that may remain.
-import type { Message } from '../../region/messages.ts';
+// Inspects a cluster before `cfha adopt`, so that its plan names each critical fault that may remain.
 import type { Hosts } from '../../lib/host/hosts.ts';
-import { isArchiveConfigured } from './archive-settings.ts';
-import { judgeStaticChecks } from './checks.ts';
-import { collectFacts } from './facts-collection.ts';
-import type { NodeFacts } from './facts.ts';
+import { inspectionCodes } from '../../meta/status/inspection.ts';
+import type { Message } from '../../region/messages.ts';
+import { isArchiveConfigured } from '../../status/facts/inspection.ts';
+import { judgeInspection } from '../../status/judge/inspection-judgement.ts';
+import { describeRemedy } from '../report/static-text.ts';
+import { inspectRegion } from './inspection.ts';
 
-/** The goals of the adoption make these checks hold. */
-const repairedChecks = [
-  'CLONE_NOTIFY',
-  'CLONE_ONE_PRIMARY',
-  'FENCING_ENABLED',
-  'FENCING_EVERY_NODE',
-  'OPERATION_STOP',
-  'OPERATION_TIMEOUTS',
-  'PARAMETERS_NODES',
-  'QUORUM_POLICY',
-  'VIP_AFTER_PROMOTE',
-  'VIP_COLOCATION',
+/** The goals of the adoption make these conditions hold. */
+const repairedConditions = [
+  'clone_notify',
+  'clone_one_primary',
+  'operation_stop',
+  'operation_timeouts',
+  'parameters_nodes',
+  'quorum_policy',
+  'vip_after_promote',
+  'vip_colocation',
 ];
 
-/** The same for the problems that `cfha status` reports. */
-const repairedProblems: readonly string[] = ['FENCING_OFF', 'FENCE_DEVICE_MISSING'];
-
-function omitRepairedProblems(node: NodeFacts): NodeFacts {
-  if (node.status?.conditions === undefined) return node;
-  const conditions = node.status.conditions.map((one) => ({
-    ...one,
-    findings: one.findings.filter(({ code }) => !repairedProblems.includes(code)),
-  }));
-  return { ...node, status: { ...node.status, conditions } };
-}
+const repairedCodes = ['FENCING_OFF', 'FENCE_DEVICE_MISSING', 'FENCE_DEVICE_UNUSABLE'];
 
 export async function forecastChecks(hosts: Hosts, resource: string): Promise<readonly Message[]> {
-  const found = await collectFacts(hosts, resource);
-  const facts = { ...found, nodes: found.nodes.map(omitRepairedProblems), drift: undefined };
-  const archives = facts.nodes.some(({ server }) => server !== undefined && isArchiveConfigured(server.settings));
-  return judgeStaticChecks(facts)
-    .filter(({ code, severity }) => severity === 'critical' && !repairedChecks.includes(code))
-    .flatMap(({ code: check, verdict, evidence, remedy: step }): Message[] => {
-      if (verdict === 'broken') return [{ code: 'ADOPT_CHECK', check, found: evidence.join('; '), step }];
-      // The guides to pgsql give each node an archive of its own, which the check finds only after the next segment.
-      const isUntested = check === 'ARCHIVE_READABLE' && archives && verdict !== 'held';
-      return isUntested
-        ? [{ code: 'ADOPT_CHECK', check, found: 'no standby has tried to restore a segment', step }]
-        : [];
-    });
+  const facts = await inspectRegion(hosts, resource);
+  const messages = judgeInspection(facts)
+    .filter(({ name }) => !repairedConditions.includes(name))
+    .flatMap(({ findings }) => findings)
+    .filter(({ code, severity }) => severity === 'critical' && !repairedCodes.includes(code))
+    .map((one): Message => ({ code: 'ADOPT_CHECK', check: one.code, found: one.says, step: describeRemedy(one) }));
+  // The guides to pgsql give each node an archive of its own, which shows only after the next segment.
+  const archives = facts.hosts.some(({ server }) => server !== undefined && isArchiveConfigured(server.settings));
+  if (!archives || facts.hosts.some(({ restoreFailure }) => restoreFailure !== undefined)) return messages;
+  const step = inspectionCodes.ARCHIVE_UNREADABLE.remedy;
+  const found = 'no standby has tried to restore a segment';
+  return [...messages, { code: 'ADOPT_CHECK', check: 'ARCHIVE_UNREADABLE', found, step }];
 }

@@ -2,9 +2,9 @@
 import { clockArgv, timeOfDayMs } from '../../lib/host/clock.ts';
 import { findLastLine, type Hosts } from '../../lib/host/hosts.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import type { NodeFacts } from './facts.ts';
+import type { InspectedHost } from '../../status/facts/inspection.ts';
 
-type ClockReading = Pick<NodeFacts, 'clockMs' | 'clockErrorMs'>;
+type ClockReading = Pick<InspectedHost, 'clockMs' | 'clockErrorMs'>;
 
 /** Throws `OperationalError` if the host does not answer. */
 export async function queryClock({ run }: Pick<Hosts, 'run'>, node: string): Promise<ClockReading> {
@@ -18,6 +18,7 @@ export async function queryClock({ run }: Pick<Hosts, 'run'>, node: string): Pro
     return { clockMs: saysMs - sentMs - clockErrorMs, clockErrorMs };
   };
   // Opening the ssh connection delays the first reading, and a busy host may delay either.
-  const [first, second] = [await read(), await read()];
+  const first = await read();
+  const second = await read();
   return first.clockErrorMs < second.clockErrorMs ? first : second;
 }

@@ -1,4 +1,4 @@
-// cfha verify --static: runs the read-only checks of a region.
+// cfha verify --static: inspects a region, and prints the verdict of every condition.
 import { findDrift } from '../../bootstrap/engine/drift.ts';
 import { dirname, resolve } from 'node:path';
 import { waitAloud } from '../../lib/command/patience.ts';
@@ -12,11 +12,12 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { localExec } from '../../lib/host/processes/spawn.ts';
 import { limits } from '../../lib/limits.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
-import { isFailedCheck, judgeStaticChecks } from './checks.ts';
-import type { VerifyFacts } from './facts.ts';
-import { collectFacts } from './facts-collection.ts';
+import { judgeInspection, type InspectionFacts } from '../../status/judge/inspection-judgement.ts';
+import { hasFailed } from '../../status/judge/severity.ts';
+import { buildVerdictsJson } from '../report/json.ts';
+import { inspectRegion } from './inspection.ts';
 import { parseCibFacts } from '../../status/facts/cib-facts.ts';
-import { formatChecks } from '../report/static-text.ts';
+import { formatVerdicts } from '../report/static-text.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
 import { createRegionPage } from '../report/html.ts';
 import { writeReports, type ReportPaths } from '../report-files.ts';
@@ -40,10 +41,10 @@ export async function staticChecksCommand(
     const beganMs = timeOfDayMs();
     const facts = await readStaticFacts(options, err);
     if (facts === undefined) return 2;
-    const judged = judgeStaticChecks(facts);
+    const verdicts = judgeInspection(facts);
     const outcome = {
       subject: 'region' as const,
-      checks: judged,
+      verdicts,
       drills: [],
       refused: undefined,
       changed: undefined,
@@ -53,8 +54,12 @@ export async function staticChecksCommand(
     };
     const region = facts.cib.properties['cluster-name'] ?? facts.cib.view.resource;
     if (!writeReports(outcome, { ...options, page: createRegionPage(outcome, region) }, err)) return 2;
-    out(options.json ? `${JSON.stringify({ checks: judged })}\n` : formatChecks(judged, options.all));
-    return judged.some(isFailedCheck) ? 1 : 0;
+    out(
+      options.json
+        ? `${JSON.stringify({ conditions: buildVerdictsJson(verdicts) })}\n`
+        : formatVerdicts(verdicts, options.all),
+    );
+    return verdicts.some(hasFailed) ? 1 : 0;
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     err(`cfha: ${error.message}\n`);
@@ -65,20 +70,19 @@ export async function staticChecksCommand(
 async function readStaticFacts(
   { cib, file, resource }: StaticOptions,
   err: Terminal['err'],
-): Promise<VerifyFacts | undefined> {
+): Promise<InspectionFacts | undefined> {
   if (cib !== undefined) {
     const read = readSmallFile(resolve(cib), limits.cibFile.max);
     if ('text' in read)
-      return { cib: parseCibFacts(read.text, resource, timeOfDayMs()), nodes: [], silent: {}, drift: undefined };
+      return { cib: parseCibFacts(read.text, resource, timeOfDayMs()), hosts: [], statuses: [], now: new Date() };
     err(`cfha: ${cib} ${read.problem}\n`);
     return undefined;
   }
-  if (file === undefined)
-    return { ...(await collectFacts(await requireOwnNode(), resource, { err })), drift: undefined };
+  if (file === undefined) return inspectRegion(await requireOwnNode(), resource, { err });
   const region = readRegionFile(file, err);
   if (region === undefined) return undefined;
   const hosts = connectHosts(region.spec, region.folder, selectConnectionMode(true));
-  const reading = collectFacts(hosts, resource, { err });
+  const reading = inspectRegion(hosts, resource, { err });
   const comparison = waitAloud(findDrift(region, hosts), `the comparison with ${file}`, { err });
   try {
     await Promise.allSettled([reading, comparison]); // neither may outlive the connections
@@ -107,8 +111,6 @@ export function readRegionFile(file: string, err: Terminal['err']) {
   const folder = dirname(resolve(file));
   const spec = parseRegionFile(read.text, folder);
   if (!('problems' in spec)) return spec;
-  for (const problem of spec.problems)
-    err(`cfha: ${file}: ${formatProblem(problem)}
-`);
+  for (const problem of spec.problems) err(`cfha: ${file}: ${formatProblem(problem)}\n`);
   return undefined;
 }

@@ -131,7 +131,7 @@ export function findContradictingRecords({ view, change, local }: Region): reado
   return (change === undefined ? findStalePromotions(view, own) : []).map(({ says, todo }) => ({
     code: 'CONFIGURATION_UNSAFE',
     answer: 'unsure',
-    says: `${says} (check TIMELINE_RECORDS)`,
+    says,
     todo: actWithLoss(`if the data of that timeline are not needed: ${todo}`),
   }));
 }

@@ -1,7 +1,7 @@
 // Whether Pacemaker's scheduler would replace the primary, and move the addresses along. Pure.
 import { getNodeName } from '../../../lib/pacemaker/cib/region-view.ts';
 import { isServed, type Outcome } from '../../facts/forecast.ts';
-import { configurationConditions } from '../configuration/conditions.ts';
+import { configurationConditions } from '../configuration-conditions.ts';
 import { act, actIfLasting, type Problem, type Remedy } from '../finding.ts';
 import type { Region } from '../region.ts';
 
@@ -26,7 +26,7 @@ export function findFailingForecasts(region: Region): readonly Problem[] {
     }));
 }
 
-/** The scheduler names no cause. A failed check of the configuration is the likely one. */
+/** The scheduler names no cause. An unsafe configuration is the likely one. */
 function findRemedy(region: Region, { successor }: Outcome): Remedy {
   const [violation] = configurationConditions.flatMap(({ find }) => find(region));
   return (

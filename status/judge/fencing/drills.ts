@@ -105,9 +105,9 @@ function readLoggedTime({ device }: PowerProof, { nodes }: View, measurements: M
 
 /**
  * The node that waits can still order its peer's end until its own power is off. So both die if the delay is shorter
- * than that time. `needed` has a margin. Returns undefined without any delay, which the check FENCING_RACE reports.
+ * than that time. `needed` has a margin. Returns undefined without any delay, which an inspection reports.
  */
-export function findShortDelay(
+function findShortDelay(
   { view, properties }: CibFacts,
   measurements?: Measurements,
 ): Readonly<{ says: string; needed: number }> | undefined {
@@ -133,8 +133,7 @@ const adviseDelay = (seconds: number): string =>
 export function findFenceRace(cib: CibFacts | undefined, hasQuorumDevice: boolean): readonly Problem[] {
   const short = cib === undefined || hasQuorumDevice ? undefined : findShortDelay(cib);
   if (short === undefined) return [];
-  const says = `${short.says} (check FENCING_RACE)`;
-  return [{ code: 'CONFIGURATION_UNSAFE', answer: 'unsure', says, todo: act(adviseDelay(short.needed)) }];
+  return [{ code: 'FENCE_RACE', answer: 'unsure', says: short.says, todo: act(adviseDelay(short.needed)) }];
 }
 
 /** The load of a node can inflate an estimate from its log, so that is no finding until the drill confirms it. */

@@ -49,7 +49,7 @@ export async function expectUpgrade(stage: Stage, code: number, ...options: read
 
 export async function expectMixedVersionsWarning(stage: Stage): Promise<void> {
   const { stdout } = await stage.on('admin', [stage.cfha, 'verify', stage.region.path, '--static']);
-  expect(stdout.includes('AGENT_ALIKE (warning)'), stdout);
+  expect(stdout.includes('VERSIONS_DIFFER (warning)'), stdout);
 }
 
 /** Throws if the service runs an executable that was replaced. */

@@ -4,18 +4,25 @@ import type { Stage } from './stage.ts';
 
 export type VerifyResult = Readonly<{
   code: number;
-  /** Codes of the failed checks. */
+  /** The codes of the findings that fail the command. */
   broken: readonly string[];
   drills: readonly Readonly<{ name: string; verdict: string; because: readonly string[] }>[];
   changed: readonly string[] | null;
   said: string;
 }>;
 
-type JsonReport = Readonly<{
-  checks: readonly Readonly<{ code: string; verdict: string; severity: string }>[];
+export type ReportedFinding = Readonly<Record<'code' | 'severity' | 'says' | 'todo', string>>;
+
+export type JsonReport = Readonly<{
+  conditions: readonly Readonly<{ name: string; state: string; findings: readonly ReportedFinding[] }>[];
   drills?: VerifyResult['drills'];
   changed?: readonly string[] | null;
 }>;
+
+/** Returns the findings in the output of `cfha verify --json`. */
+export function parseFindings(json: string): readonly ReportedFinding[] {
+  return (JSON.parse(json) as JsonReport).conditions.flatMap(({ findings }) => findings);
+}
 
 export async function verify(stage: Stage, ...options: readonly string[]): Promise<VerifyResult> {
   const { code, stdout, stderr } = await stage.on('admin', [
@@ -26,9 +33,10 @@ export async function verify(stage: Stage, ...options: readonly string[]): Promi
     ...options,
   ]);
   expect(stdout.startsWith('{'), `cfha verify printed no report: exit code ${code}\n${stderr}`);
-  const { checks, drills = [], changed = null } = JSON.parse(stdout) as JsonReport;
-  const broken = checks.filter(({ verdict, severity }) => verdict === 'broken' && severity !== 'advice');
-  return { code, broken: broken.map((one) => one.code), drills, changed, said: stderr };
+  const { drills = [], changed = null } = JSON.parse(stdout) as JsonReport;
+  const broken = parseFindings(stdout).filter(({ severity }) => severity !== 'advice');
+  for (const one of broken) stage.say(`${one.code}: ${one.says}`);
+  return { code, broken: [...new Set(broken.map((one) => one.code))], drills, changed, said: stderr };
 }
 
 /** Fails unless all checks and drills held and the region is unchanged. */

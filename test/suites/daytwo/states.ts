@@ -77,7 +77,7 @@ const ofServers: readonly ProvokedState[] = [
     name: 'a foreign line of pg_hba.conf rejects the standby',
     ...disconnected,
     alerts: ['StandbyNotStreaming'],
-    diagnosis: 'REPLICATION_LOGIN',
+    diagnosis: 'REPLICATION_REFUSED',
     provoke: [
       sh('primary', `sed -i '1i host replication all all reject' ${data}/pg_hba.conf`),
       set('primary'),
@@ -90,7 +90,6 @@ const ofServers: readonly ProvokedState[] = [
     status: [4, 'PRIMARY_READ_ONLY'],
     check: ['writable', 2],
     alerts: ['ProblemPrimaryReadOnly'],
-    diagnosis: 'READ_ONLY',
     provoke: [set('primary', 'default_transaction_read_only = on')],
     undo: [reset('primary')],
   },

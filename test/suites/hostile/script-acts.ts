@@ -72,14 +72,15 @@ const acts: Readonly<Record<string, () => readonly Call[] | Promise<readonly Cal
   },
   report: async () => {
     const { buildCallCommand } = await import('../../../lib/host/node-calls/call.ts');
-    const { buildNodeRequest } = await import('../../../verify/static/node-request.ts');
-    const { nodeFactsCall } = await import('../../../verify/static/readers/node.ts');
+    const { inspectNodeCall } = await import('../../../verify/static/node-calls.ts');
+    const { formatCibWith } = await import('../../unit/verify/pretend-nodes.ts');
     const { collectNodeFiles } = await import('../../../report/node-files.ts');
     const cib = await readLocalCib();
     const { files, secrets } = await collectNodeFiles(localExec, cib, {});
     process.stdout.write([...secrets, ...files.map(({ text }) => text.slice(0, 65_536))].join('\n'));
     if (files.some(({ name }) => name === 'missing.txt')) process.exitCode = 1;
-    return [buildCallCommand(nodeFactsCall, { ...buildNodeRequest(cib, 'n1'), powerQueries: [] })];
+    const cibText = formatCibWith(cib.postgres.attributes);
+    return [buildCallCommand(inspectNodeCall, { cibText, resource: 'postgresql', node: 'db1' })];
   },
 };
 

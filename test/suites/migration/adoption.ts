@@ -178,7 +178,7 @@ const checked: Step<Stage> = {
 const verified: Step<Stage> = {
   name: 'cfha verify reports the md5 of the administrator, and nothing after its remedy',
   play: async (stage) => {
-    expect((await run(stage, 1, ['verify', '--static'])).includes('PASSWORD_METHODS'), 'md5 is not reported');
+    expect((await run(stage, 1, ['verify', '--static'])).includes('ACCESS_WEAK'), 'md5 is not reported');
     const psql = 'runuser -u postgres -- env -C / psql -XAtqc';
     const primary = primaryOf(await untilHealthy(stage, 90)) ?? '';
     await shell(stage, primary, `${psql} "alter role reporting password '${reportingPassword}'"`);

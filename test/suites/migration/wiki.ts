@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, parseDocument } from 'yaml';
-import type { JudgedCheck } from '../../../status/judge/configuration/check.ts';
+import { parseFindings } from '../../harness/region/verify.ts';
 import { replicationAddress } from '../../harness/migration/after-wiki.ts';
 import { shell } from '../../harness/migration/by-hand.ts';
 import { expectSameServers, install, untilPoweredOn } from '../../harness/migration/words.ts';
@@ -57,8 +57,8 @@ async function adopt(stage: Stage): Promise<void> {
 
 async function expectNamedFailures(stage: Stage): Promise<void> {
   const { stdout } = await stage.on('admin', [stage.cfha, 'verify', locate(stage, file), '--static', '--json']);
-  const failed = (JSON.parse(stdout) as { checks: JudgedCheck[] }).checks.filter(({ verdict }) => verdict === 'broken');
-  for (const { severity, code, evidence } of failed) stage.say(`${severity} ${code}: ${evidence.join('; ')}`);
+  const failed = parseFindings(stdout);
+  for (const { severity, code, says } of failed) stage.say(`${severity} ${code}: ${says}`);
   const plan = readFileSync(locate(stage, 'plan.txt'), 'utf8');
   const unnamed = failed.filter(({ severity, code }) => severity === 'critical' && !plan.includes(code));
   expect(unnamed.length === 0, `the plan has not named ${unnamed.map(({ code }) => code).join(', ')}`);

@@ -9,7 +9,8 @@ import { isResourceRunning } from '../../../lib/pacemaker/cib/operations.ts';
 import { parseCib } from '../../../lib/pacemaker/cib/sections.ts';
 import { ownAgent } from '../../../meta/agent-names.ts';
 import { parseCibFacts } from '../../../status/facts/cib-facts.ts';
-import { isFailedCheck, judgeStaticChecks } from '../../../verify/static/checks.ts';
+import { judgeInspection } from '../../../status/judge/inspection-judgement.ts';
+import { hasFailed } from '../../../status/judge/severity.ts';
 import { cibPath, createCibFile } from '../../harness/platforms/cib-file.ts';
 import { inEachRelease, type Release } from '../../harness/platforms/in-release.ts';
 import { deriveConfiguration, guideLayouts, wikiCib } from '../../unit/region/file/guide-layouts.ts';
@@ -40,8 +41,13 @@ async function adoptLayout(release: Release, xml: string): Promise<void> {
   );
   await cib.correct((found) => findAdoptionDifferences(deriveConfiguration(xml), found));
   const adopted = await release.shell(formatPatch('/run/former.xml', cibPath));
-  const checks = judgeStaticChecks({ cib: parseCibFacts(adopted, undefined), nodes: [], silent: {}, drift: undefined });
-  assert.deepEqual(checks.filter(isFailedCheck), []);
+  const verdicts = judgeInspection({
+    cib: parseCibFacts(adopted, undefined),
+    hosts: [],
+    statuses: [],
+    now: new Date(),
+  });
+  assert.deepEqual(verdicts.filter(hasFailed), []);
   const released = await release.shell(formatPatch(cibPath, '/run/former.xml'));
   assert.deepEqual(parseCibConfiguration(released), parseCibConfiguration(xml));
   await expectPrimary(release, 'db1', '--quorum=true -u db1 -u db2');

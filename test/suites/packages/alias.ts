@@ -63,7 +63,10 @@ export async function runUnderAlias(stage: Stage, { deb }: Packages): Promise<vo
   await expectOutput(stage, 'admin', [`${stage.cfha} adopt ${stage.region.path} --plan`, 'all goals are reached']);
   // The check compares the executables, which the alias itself does not name.
   await shell(stage, first, 'cp /usr/sbin/cfha /root/other && echo >>/root/other && mv /root/other /usr/sbin/cfha');
-  await expectOutput(stage, 'admin', [`${stage.cfha} verify ${stage.region.path} --static`, 'AGENT_ALIKE (warning)']);
+  await expectOutput(stage, 'admin', [
+    `${stage.cfha} verify ${stage.region.path} --static`,
+    'VERSIONS_DIFFER (warning)',
+  ]);
   copyTo(stage, first, deb);
   await expectOutput(stage, first, ['dpkg -i /root/cfha.deb && dpkg --remove cfha', 'or ocf:cfha:pgsql. First run']);
   expect((await agentOf(stage)) === 'ocf:cfha:pgsql', 'a command has changed the agent');

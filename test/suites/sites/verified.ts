@@ -1,4 +1,5 @@
 // cfha global verify, on the traffic manager's host: every drill on the pair, and one that is interrupted.
+import { parseFindings, type JsonReport } from '../../harness/region/verify.ts';
 import { pairDrills } from '../../../verify/sites/drills.ts';
 import { usesFenceDevice } from '../../../verify/sites/site-loss-drills.ts';
 import { gtm, put, untilStandby, type Pair } from '../../harness/sites/pair.ts';
@@ -9,7 +10,7 @@ import type { Case } from './cases.ts';
 
 type Report = Readonly<{
   verdict: { code: number; says: string };
-  checks: readonly { code: string; verdict: string; evidence: readonly string[] }[];
+  conditions: JsonReport['conditions'];
   drills: readonly {
     name: string;
     verdict: string;
@@ -35,8 +36,7 @@ async function verified(pair: Pair, more: string): Promise<Report> {
   pair.say(stderr.trim());
   expect(stdout.startsWith('{'), `exit code ${code}, and no report: ${stdout}${stderr}`);
   const report = JSON.parse(stdout) as Report;
-  const broken = report.checks.filter(({ verdict }) => verdict === 'broken');
-  for (const { code: which, evidence } of broken) pair.say(`   ${which}: ${evidence.join('; ')}`);
+  for (const finding of parseFindings(stdout)) pair.say(`   ${finding.code}: ${finding.says}`);
   for (const change of report.changed ?? []) pair.say(`   changed: ${change}`);
   expect(code === 0 && report.verdict.code === 0, `exit code ${code}: ${report.verdict.says}`);
   return report;
@@ -65,8 +65,8 @@ export const verifications: readonly Case[] = [
     manualSteps: '',
     play: async (pair) => {
       await untilStandby(pair, 'db2');
-      const { checks } = await verified(pair, '--static');
-      pair.say(`   ${checks.length} checks: ${checks.map(({ code, verdict }) => `${code} ${verdict}`).join(', ')}`);
+      const { conditions } = await verified(pair, '--static');
+      pair.say(`   ${conditions.map(({ name, state }) => `${name} ${state}`).join(', ')}`);
     },
   },
   {

@@ -42,8 +42,8 @@ export const someDrills: readonly Case<Stage>[] = [
     play: async (stage) => {
       const { primary } = await healthyPair(stage);
       const { code, stdout } = await stage.on(primary, ['cfha', 'verify', '--static', '--all']);
-      expect(code === 0 && stdout.includes('ok   FENCING_ANSWERS'), `exit code ${code}\n${stdout}`);
-      expect(/^\?    DRIFT/m.test(stdout), 'the region is compared without a region file');
+      expect(code === 0 && stdout.includes('ok   nodes_fenceable'), `exit code ${code}\n${stdout}`);
+      expect(/^\?    no_drift/m.test(stdout), 'the region is compared without a region file');
       const drilled = await stage.on(primary, ['cfha', 'verify', '--yes']);
       expect(drilled.code === 2, `drills without a region file: exit code ${drilled.code}`);
     },
@@ -142,7 +142,7 @@ async function withSmallDisks(stage: Stage, play: () => Promise<void>): Promise<
   }
 }
 
-/** Ignores the checks: DISKS warns of the small disk for the WAL. */
+/** Ignores the checks: DISK_NEARLY_FULL warns of the small disk for the WAL. */
 const expectDrillHeld = async (stage: Stage, name: string): Promise<void> => {
   const verified = await verify(stage, '--yes', '--only', name);
   stage.say(verified.said);
@@ -206,7 +206,7 @@ export const plantedCases: readonly Case<Stage>[] = faults.map((fault) => ({
     const pair = await healthyPair(stage);
     await fault.plant(stage, pair);
     try {
-      if ('check' in fault.found && fault.found.check === 'ARCHIVE_READABLE') {
+      if ('check' in fault.found && fault.found.check === 'ARCHIVE_UNREADABLE') {
         await untilHealthy(stage, 120);
         const seen = await stage.look();
         await stage.must((seen && primaryOf(seen)) ?? '', ['sh', '-c', archiveSomething]);

@@ -44,19 +44,19 @@ const archive = 'archive_mode = on|archive_command = cp %p /srv/archive/%f';
 export const faults: readonly PlantedFault[] = [
   {
     name: 'the fence password is wrong',
-    found: { check: 'FENCING_ANSWERS' },
+    found: { check: 'FENCE_PROOF_FAILED' },
     plant: (stage) => onBoth(stage, `${backUp(password)}; echo wrong >${password}`),
     remove: (stage) => onBoth(stage, putBack(password)),
   },
   {
     name: 'the virtual IP is bound to the standby',
-    found: { check: 'VIP_COLOCATION' },
+    found: { check: 'CONFIGURATION_UNSAFE' },
     plant: (stage, { primary }) => shell(stage, primary, colocation('Unpromoted')),
     remove: (stage, { primary }) => shell(stage, primary, colocation('Promoted')),
   },
   {
     name: 'a firewall blocks the standby’s port',
-    found: { check: 'PORTS_OPEN' },
+    found: { check: 'SERVER_SILENT' },
     plant: (stage, { standby }) =>
       shell(
         stage,
@@ -67,19 +67,19 @@ export const faults: readonly PlantedFault[] = [
   },
   {
     name: 'the replication password is wrong on one node',
-    found: { check: 'REPLICATION_LOGIN' },
+    found: { check: 'REPLICATION_REFUSED' },
     plant: (stage, { standby }) => shell(stage, standby, `${backUp(passfile)}; sed -i 's/:[^:]*$/:wrong/' ${passfile}`),
     remove: (stage, { standby }) => shell(stage, standby, putBack(passfile)),
   },
   {
     name: 'the virtual IP is on another network device',
-    found: { check: 'VIP_DEVICE' },
+    found: { check: 'VIP_ON_WRONG_DEVICE' },
     plant: (stage, { primary }) => shell(stage, primary, 'pcs resource update pgvip nic=lo cidr_netmask=32 --wait=60'),
     remove: (stage, { primary }) => shell(stage, primary, 'pcs resource update pgvip nic= cidr_netmask=24 --wait=60'),
   },
   {
     name: 'another systemd unit starts PostgreSQL at boot',
-    found: { check: 'OTHER_STARTERS' },
+    found: { check: 'STARTED_ELSEWHERE' },
     plant: (stage, { standby }) =>
       shell(
         stage,
@@ -91,7 +91,7 @@ export const faults: readonly PlantedFault[] = [
   },
   {
     name: 'a database was created with another version of the C library',
-    found: { check: 'COLLATIONS' },
+    found: { check: 'COLLATION_CHANGED' },
     plant: (stage, { primary }) =>
       shell(
         stage,
@@ -103,7 +103,7 @@ export const faults: readonly PlantedFault[] = [
   },
   {
     name: 'the standby’s pg_hba.conf accepts md5 from other hosts',
-    found: { check: 'PASSWORD_METHODS' },
+    found: { check: 'ACCESS_WEAK' },
     plant: (stage, { standby }) =>
       shell(stage, standby, `echo 'host all all 192.0.2.0/24 md5' >>"$(${settings} -c 'show hba_file')"`),
     remove: (stage, { standby }) =>
@@ -111,20 +111,20 @@ export const faults: readonly PlantedFault[] = [
   },
   {
     name: 'the standby’s pg_hba.conf has a line that prevents a start',
-    found: { check: 'CONFIGURATION_LOADS' },
+    found: { check: 'SETTINGS_UNFIT' },
     plant: (stage, { standby }) =>
       shell(stage, standby, `echo 'local all all pear' >>"$(${settings} -c 'show hba_file')"`),
     remove: (stage, { standby }) => shell(stage, standby, `sed -i '/ pear$/d' "$(${settings} -c 'show hba_file')"`),
   },
   {
     name: 'the standby replays nothing',
-    found: { check: 'REPLAY' },
+    found: { check: 'STANDBY_HINDERED' },
     plant: (stage, { standby }) => shell(stage, standby, `${settings} -c 'select pg_wal_replay_pause()'`),
     remove: (stage, { standby }) => shell(stage, standby, `${settings} -c 'select pg_wal_replay_resume()'`),
   },
   {
     name: 'the standby has another version of the agent',
-    found: { check: 'AGENT_ALIKE' },
+    found: { check: 'VERSIONS_DIFFER' },
     plant: (stage, { standby }) =>
       shell(
         stage,
@@ -136,7 +136,7 @@ export const faults: readonly PlantedFault[] = [
   {
     // All nodes of the testbed have one clock, so only the output of date is changed.
     name: 'the standby’s clock is off by a minute',
-    found: { check: 'CLOCKS' },
+    found: { check: 'CLOCKS_APART' },
     plant: (stage, { standby }) =>
       shell(
         stage,
@@ -147,13 +147,13 @@ export const faults: readonly PlantedFault[] = [
   },
   {
     name: 'the standby has a PGSQL.lock',
-    found: { check: 'LOCK' },
+    found: { check: 'FORMER_PRIMARY_LOCKED' },
     plant: (stage, { standby }) => shell(stage, standby, 'touch /var/lib/postgresql/tmp/PGSQL.lock'),
     remove: (stage, { standby }) => shell(stage, standby, 'rm /var/lib/postgresql/tmp/PGSQL.lock'),
   },
   {
     name: 'the archive is a local directory on each node',
-    found: { check: 'ARCHIVE_READABLE' },
+    found: { check: 'ARCHIVE_UNREADABLE' },
     plant: async (stage, { primary }) => {
       const all = archive.split('|').map((line) => line.replace(/ = (.*)/, " = '$1'"));
       await onBoth(

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { findPrimary } from '../../harness/bootstrap/members.ts';
 import type { Stage } from '../../harness/region/stage.ts';
+import { parseFindings } from '../../harness/region/verify.ts';
 import { shell } from '../../harness/region/words.ts';
 import type { RegionCase } from '../../harness/suite/on-testbed.ts';
 import { addressOf, switchAddress, vipAddress } from '../../harness/testbed/layout.ts';
@@ -21,10 +22,9 @@ rm -r /var/log/journal; systemctl restart systemd-journald`;
 /** Returns the remedies of the two checks, as far as they fail. */
 async function readRemedies(stage: Stage, node: string): Promise<readonly string[]> {
   const { stdout } = await stage.on(node, ['cfha', 'verify', '--static', '--json']);
-  const { checks } = JSON.parse(stdout) as { checks: Record<'code' | 'verdict' | 'remedy', string>[] };
-  return checks
-    .filter(({ code, verdict }) => /^(NETWORKD|JOURNAL_KEPT)$/.test(code) && verdict !== 'held')
-    .map(({ remedy }) => remedy);
+  return parseFindings(stdout)
+    .filter(({ code }) => code === 'NETWORKD_REMOVES_VIP' || code === 'JOURNAL_VOLATILE')
+    .map(({ todo }) => todo);
 }
 
 async function play(stage: Stage): Promise<void> {
@@ -35,11 +35,7 @@ async function play(stage: Stage): Promise<void> {
   const [ofNetwork = '', ofJournal = 'false'] = await readRemedies(stage, node);
   const [, section = '', setting = '', file = ''] =
     /lines (\S+) and (\S+) into (\S+),/.exec(ofNetwork) ?? assert.fail(ofNetwork);
-  await shell(
-    stage,
-    node,
-    `printf '%s\\n' '${section}' ${setting} | install -D -m 644 /dev/stdin ${file.replace('FILE', networkFile)}`,
-  );
+  await shell(stage, node, `printf '%s\\n' '${section}' ${setting} | install -D -m 644 /dev/stdin ${file}`);
   await shell(stage, node, `${ofJournal}\nip route add 10.9.0.0/24 via ${switchAddress} proto static`);
   await waitUntil('Pacemaker restores the address', async () => (await readNetwork()).includes(vipAddress), 120);
   const before = await readNetwork();

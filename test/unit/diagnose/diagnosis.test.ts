@@ -1,79 +1,71 @@
 import { describe, expect, it } from '@jest/globals';
-import { statusProblems } from '../../../meta/status/problems.ts';
-import { statusWarnings } from '../../../meta/status/warnings.ts';
 import { diagnoseRegion } from '../../../diagnose/diagnosis.ts';
-import { diagnosisSteps } from '../../../diagnose/steps.ts';
 import { formatDiagnosis } from '../../../diagnose/text.ts';
-import { staticChecks } from '../../../verify/static/checks.ts';
-import type { VerifyFacts } from '../../../verify/static/facts.ts';
-import { aNode, aServer, facts, recorded } from '../verify/pretend-nodes.ts';
+import { judgeInspection, type InspectionFacts } from '../../../status/judge/inspection-judgement.ts';
+import type { RatedFinding } from '../../../status/judge/severity.ts';
+import { aNode, aServer, facts, measure, recorded, someFiles } from '../verify/pretend-nodes.ts';
 
-const now = new Date('2026-12-24T12:00:00Z');
+const diagnose = (of: InspectionFacts) =>
+  diagnoseRegion(judgeInspection(of), { file: 'dc1.yaml', isInspected: of.hosts.length > 0 });
 
-function listBrokenSteps(of: VerifyFacts) {
-  const { steps, first } = diagnoseRegion(of, 'dc1.yaml', now);
-  return {
-    first,
-    steps: steps
-      .filter(({ verdict }) => verdict === 'broken')
-      .map(({ says, command, found }) => [says, command, found.map(({ code }) => code)]),
-  };
+function listBrokenSteps(of: InspectionFacts) {
+  const { steps, first } = diagnose(of);
+  return { first, found: steps.flatMap(({ topic, found }) => found.map(({ code, node }) => [topic, code, node])) };
 }
 
 describe('the steps of a diagnosis', () => {
-  it('name codes that exist, and every problem of cfha status', () => {
-    const codes = diagnosisSteps.flatMap((step) => step.codes);
-    const known = [...staticChecks.map(({ code }) => code), ...Object.keys({ ...statusProblems, ...statusWarnings })];
-    expect(codes.filter((code) => !known.includes(code))).toEqual([]);
-    expect(Object.keys(statusProblems).filter((code) => !codes.includes(code))).toEqual([]);
-    expect(codes.toSorted()).toEqual([...new Set(codes)].toSorted());
-  });
-
   it('find nothing in a healthy region', () => {
-    expect(listBrokenSteps(facts())).toEqual({ first: undefined, steps: [] });
+    expect(listBrokenSteps(facts())).toEqual({ first: undefined, found: [] });
   });
 
-  it('name the exact command of cfha status first', () => {
-    const disconnected = recorded.replace('STREAMING|ASYNC', 'DISCONNECT');
-    const advice =
-      'if the return of db2 to streaming stands still for 30 s: cfha restart db2; if that does not help: cfha explain --on db2';
-    expect(listBrokenSteps(facts({}, disconnected))).toEqual({
-      first: advice,
-      steps: [
-        ['every standby receives and replays the primary’s WAL', advice, ['STANDBY_DISCONNECTED', 'STANDBYS_STREAM']],
-      ],
+  it('name a fault once, with the exact command of cfha status', () => {
+    expect(listBrokenSteps(facts({}, recorded.replace('STREAMING|ASYNC', 'DISCONNECT')))).toEqual({
+      first:
+        'if the return of db2 to streaming stands still for 30 s: cfha restart db2; if that does not help: cfha explain --on db2',
+      found: [['replication', 'STANDBY_DISCONNECTED', 'db2']],
     });
   });
 
   it('name the node that is not reached, and the region file', () => {
-    const ports = [{ to: 'db2', ok: false, says: 'no connection to TCP port 5432' }];
-    const { first, steps } = listBrokenSteps(facts({ nodes: [aNode('db1', { ports }), aNode('db2')] }));
-    expect(first).toBe('cfha bootstrap dc1.yaml --check');
-    expect(steps.map(([says]) => says)).toEqual(['the nodes reach each other: links, firewalls and names']);
-    const locked = listBrokenSteps(facts({ nodes: [aNode('db1'), aNode('db2', { lock: true })] }));
-    expect(locked.first).toBe('cfha unlock db2');
+    const measurements = { db1: measure({ reach: { silent: { db2: 'ECONNREFUSED' } } }), db2: measure() };
+    expect(listBrokenSteps(facts({ measurements }))).toEqual({
+      first: expect.stringContaining('open port 5432 in the firewall of db2'),
+      found: [['servers', 'SERVER_SILENT', 'db2']],
+    });
+    const hosts = [aNode('db1'), aNode('db2', { files: { ...someFiles, hasLock: true } })];
+    expect(listBrokenSteps(facts({ hosts })).first).toMatch(/^cfha unlock db2/);
+    const refusing = [aNode('db1', { refusedLogins: { db2: 'wrong password' } }), aNode('db2')];
+    expect(listBrokenSteps(facts({ hosts: refusing })).first).toMatch(/^cfha apply dc1\.yaml/);
   });
 
-  it('report a server that does not answer, although Pacemaker has it as running', () => {
-    const { steps } = listBrokenSteps(facts({ nodes: [aNode('db1', { server: undefined }), aNode('db2')] }));
-    expect(steps[0]?.[2]).toEqual(['SERVER_SILENT', 'SERVERS_ANSWER']);
+  it('advise nothing else while a fencing fails', () => {
+    const todo = (action: string) => ({ kind: 'act', action }) as const;
+    const findings: RatedFinding[] = [
+      { code: 'NODE_OFFLINE', severity: 'critical', answer: 'no', says: 'lost', todo: todo('pcs cluster start db1') },
+      { code: 'FENCING_FAILED', severity: 'critical', answer: 'no', says: 'fails', todo: todo('cfha confirm-off db1') },
+    ];
+    const text = formatDiagnosis(
+      diagnoseRegion([{ name: 'any', state: 'broken', findings }], { file: undefined, isInspected: true }),
+    );
+    expect(text.match(/(Run:|with:)\s+.*/g)).toEqual(['Run: cfha confirm-off db1', 'with:\n  cfha confirm-off db1']);
   });
 
   it('leave open what could not be judged', () => {
-    const { steps } = diagnoseRegion(facts({ nodes: [], silent: {} }), undefined, now);
-    expect(steps.find(({ says }) => says === 'clocks agree')?.verdict).toBe('unknown');
+    expect(diagnose(facts({ hosts: [] })).steps.find(({ topic }) => topic === 'clocks')?.verdict).toBe('unknown');
   });
 
-  it('fit into 80 columns, with commands in one line', () => {
-    const failing = aServer({ archiver: { last: '', failed: 3, failing: true } });
-    const text = formatDiagnosis(
-      diagnoseRegion(facts({ nodes: [aNode('db1', { server: failing }), aNode('db2')] }), 'dc1.yaml', now),
+  it('fit into 80 columns, with one command in one line for one fault', () => {
+    const outranking = ['primary_conninfo in /var/lib/postgresql/15/main/postgresql.auto.conf line 3'];
+    const hosts = ['db1', 'db2'].map((node) =>
+      aNode(node, { server: aServer({ isStandby: node === 'db2', outranking }) }),
     );
-    expect(text).toContain(`FAIL C.1 the WAL that a standby requests exists, in a slot or in the archive
-         - db1: the last attempt to archive WAL failed (3 failures)\n           (ARCHIVE_WORKS)
-         Run: cfha check archive --on db1
-`);
-    expect(text.endsWith('1 of 17 steps found a problem. Begin with:\n  cfha check archive --on db1\n')).toBe(true);
-    expect(text.split('\n').filter((line) => line.length > 80)).toEqual([]);
+    const text = formatDiagnosis(diagnose(facts({ hosts })));
+    const remedy = 'remove that line; if it is in postgresql.auto.conf: alter system reset NAME';
+    expect(text).toMatch(
+      /^FAIL settings: the nodes have the same settings.*\n {5}- on db1, [^]*\(SETTING_OUTRANKS\)\n {5}- on db2/m,
+    );
+    expect(text.match(/Run: .*/g)).toEqual([`Run: ${remedy}`]);
+    expect(text.endsWith(`1 of 17 steps found a problem. Begin with:\n  ${remedy}\n`)).toBe(true);
+    expect(text.split('\n').filter((line) => line.length > 80 && !line.includes('Run: '))).toEqual([]);
   });
 });

@@ -1,9 +1,8 @@
 import { describe, expect, it } from '@jest/globals';
-import { pairCheckFaults, regionCheckFaults } from '../../../cli/codes/check-faults.ts';
+import { pairCheckFaults } from '../../../cli/codes/check-faults.ts';
 import { documentedMessages } from '../../../cli/codes/catalogues.ts';
 import { explainCode, formatPlainText } from '../../../explain/documented-message.ts';
 import { pairChecks } from '../../../verify/sites/checks.ts';
-import { staticChecks } from '../../../verify/static/checks.ts';
 
 function explain(word: string, json = false): { code: number | undefined; out: string; err: string } {
   const printed = { out: '', err: '' };
@@ -32,11 +31,10 @@ Runbook:     docs/messages.md#FORMER_PRIMARY_LOCKED
 
   it('prints the messages of bootstrap and of the checks, too', () => {
     expect(explain('UNREACHABLE').out).toContain('does not answer over ssh: <because>');
-    expect(explain('NEEDRESTART').out).toMatch(/^NEEDRESTART\n\nText: +needrestart may restart /);
+    expect(explain('JOURNAL_VOLATILE').out).toMatch(/^JOURNAL_VOLATILE\n\nText: +the journal is in memory/);
   });
 
   it('has a sentence for the fault of each check: cli/codes/check-faults.ts', () => {
-    expect(Object.keys(regionCheckFaults).toSorted()).toEqual(staticChecks.map(({ code }) => code).toSorted());
     expect(Object.keys(pairCheckFaults).toSorted()).toEqual(pairChecks.map(({ code }) => code).toSorted());
   });
 

@@ -3,6 +3,7 @@
 import { expect, it } from '@jest/globals';
 import { requireTicketArgv } from '../../../lib/pacemaker/cib/site-role.ts';
 import { isTemporaryConstraint } from '../../../status/judge/configuration/constraints.ts';
+import { judgeInspection } from '../../../status/judge/inspection-judgement.ts';
 import { services } from '../../../status/present/check/services.ts';
 import { buildRegionState } from '../../../status/report/region-state.ts';
 import { diagnoseRegion } from '../../../diagnose/diagnosis.ts';
@@ -26,7 +27,9 @@ it.each([
   expect(state.status.code).toBe(exit);
   expect([state.status.not_writable, ...state.status.problems.map((one) => one.code)]).toContain(code);
   expect(services[service].measure(state).state).toBe(service === 'failover' ? 'warning' : 'critical');
-  expect(JSON.stringify(diagnoseRegion(found, undefined, now))).toContain(`"${code}"`);
+  expect(JSON.stringify(diagnoseRegion(judgeInspection(found), { file: undefined, isInspected: true }))).toContain(
+    `"${code}"`,
+  );
 });
 
 it('takes the ticket constraint of a site for no leftover', () => {

@@ -15,10 +15,11 @@ import { buildRegionRecord } from '../../../status/present/region-record.ts';
 import { buildRegionState } from '../../../status/report/region-state.ts';
 import { judgeRegion } from '../../../status/report/region-status.ts';
 import { diagnoseRegion } from '../../../diagnose/diagnosis.ts';
-import { judgeStaticChecks, staticChecks } from '../../../verify/static/checks.ts';
+import { hostLossConditionName } from '../../../status/judge/inspection-conditions.ts';
+import { judgeInspection } from '../../../status/judge/inspection-judgement.ts';
 import { findingWith, primaryState } from '../serve/states.ts';
 import { inCib } from '../verify/broken-cibs.ts';
-import { aNode, facts as verifyFacts, recorded } from '../verify/pretend-nodes.ts';
+import { facts as verifyFacts, measure, recorded, type Topics } from '../verify/pretend-nodes.ts';
 import { buildRecordWrite, listPowerProofs, type DrillRecord } from '../../../lib/pacemaker/fencing/power/proofs.ts';
 import { editCib, nodeAttribute, readView } from '../roles/confirm-off/region.ts';
 import { attributes, type AttributeKey } from '../../../meta/attributes.ts';
@@ -27,34 +28,12 @@ import { formatStatus } from '../../../status/present/status-text.ts';
 const readVotes = (name: string) =>
   parseVotes(readFileSync(join(import.meta.dirname, `../../recordings/corosync-quorumtool/${name}.txt`), 'utf8'));
 
-const healthyTopics: Readonly<Record<string, unknown>> = {
-  disks: [],
-  lossy_links: [],
-  cib_saved: true,
-  placement: { defects: [] },
-  replay: { replay: 'in time' },
-  reach: { port: 5432, silent: {} },
-  login: { primary: 'db1' },
-  fence: { unit: 'cfha-watcher', devices: { fencing: { on: ['db1', 'db2'] } } },
-  server: { defects: [], sorting: {}, rules: [[1, 'a']], own: [], unloaded: false, pending: [], unopenable: [] },
-  application: { unopenable: [], barred: [], expiring: [], lax: [], wraparound: null, sequences: [] },
-};
-
-type Topics = Readonly<Record<string, object>>;
 type Fault = {
   cib?: readonly [string | RegExp, string] | undefined;
   db1?: Topics;
   db2?: Topics;
   facts?: Partial<StatusFacts>;
 };
-
-function measure(changes: Topics = {}) {
-  const change = (value: unknown, more?: object) =>
-    Array.isArray(more) || more === undefined ? (more ?? value) : { ...(value as object), ...more };
-  return Object.fromEntries(
-    Object.entries(healthyTopics).map(([name, value]) => [name, { value: change(value, changes[name]), within: 9 }]),
-  );
-}
 
 const works = { state: 'works', seconds: 0, limitSeconds: 30, primaryWalSeconds: 0, detail: '' } as const;
 const outcome = { loss: 'server', successor: 'db2', primary: 'db2', strandedAddresses: [] } as const;
@@ -91,13 +70,12 @@ function listGreenPresenters(fault: Fault): readonly string[] {
   const { xml, state, report } = record(fault);
   const { status } = state;
   const checked = findingWith(primaryState, { record: { at: 0, region: buildRegionRecord(state) } });
-  const nodes = verifyFacts({ nodes: ['db1', 'db2'].map((name) => aNode(name, { status })) }, xml);
-  const verdicts = judgeStaticChecks(nodes).filter(({ code }) => code.startsWith('STATUS_'));
+  const verdicts = judgeInspection(verifyFacts({ statuses: [report.judgement.verdicts] }, xml));
   const green = {
     status: status.code === 0 || status.todo === 'nothing',
     check: [services.writable, services.failover, services.warnings].every((one) => one.measure(state).state === 'ok'),
-    verify: verdicts.every(({ verdict }) => verdict === 'held'),
-    diagnose: diagnoseRegion(nodes, undefined, new Date(1000)).first === undefined,
+    verify: verdicts.every(({ name, state }) => state === 'holds' || name === hostLossConditionName),
+    diagnose: diagnoseRegion(verdicts, { file: undefined, isInspected: true }).first === undefined,
     metrics: !/^cfha_(condition\S* 0|problem\S* [1-9])$/m.test(formatMetrics(checked)),
     page: formatPage(checked, { host: 'db1', timeOfDayMs: 0, monotonicMs: 0 }).includes('class="banner good"'),
     // What is merely unknown cancels no switchover.
@@ -133,7 +111,7 @@ const faults: Readonly<Record<string, Fault>> = {
   primary_answers: { facts: { local: { ...primaryState, mayWrite: false } } },
   primary_ready: unfinished,
   commits_acknowledged: { facts: { local: { ...primaryState, waiting: { count: 1, seconds: 9 } } } },
-  address_on_primary: { cib: inCib['VIP_PLACE'] },
+  address_on_primary: { cib: inCib['vip_place'] },
   certificate_valid: {
     cib: ['connect_timeout', 'sslmode=verify-full $&'],
     db1: { server: { certificateExpiryMs: 1 } },
@@ -161,7 +139,7 @@ const faults: Readonly<Record<string, Fault>> = {
     },
   },
   roles_settled: unfinished,
-  quorum_present: { cib: inCib['QUORUM_NOW'], facts: { votes: readVotes('device-silent') } },
+  quorum_present: { cib: inCib['quorum_now'], facts: { votes: readVotes('device-silent') } },
   no_manual_promotion: { cib: ['</crm_config>', `${pause}$&`], facts: { servers: { db2: { role: 'primary' } } } },
   region_managed: { cib: ['</crm_config>', `${pause}$&`] },
   storage_works: { facts: { storage: { db1: works, db2: stalled } } },
@@ -175,14 +153,14 @@ const faults: Readonly<Record<string, Fault>> = {
   resources_placeable: {
     db2: { placement: { defects: [{ code: 'PROMOTION_BLOCKED', says: 'a ban', todo: 'lift it' }] } },
   },
-  nodes_in_service: { cib: inCib['STANDBYS_STREAM'] },
+  nodes_in_service: { cib: inCib['standbys_stream'] },
   quorum_survives: { facts: { votes: readVotes('device-silent') } },
   successor_exists: { cib: ['value="async"', 'value="sync"'] },
   standbys_reachable: { db1: { reach: { silent: { db2: 'ETIMEDOUT' } } } },
   servers_answer: { facts: { silent: { db2: 'no answer' } } },
   replay_in_time: { db2: { replay: { replay: 'stalled', bytes: 1e9 } } },
   no_damage_found: addAttribute('STREAMING|ASYNC', 'cfha-scan', '1 0 failed: a damaged page'),
-  nodes_fenceable: { cib: inCib['FENCING_ENABLED'] },
+  nodes_fenceable: { cib: inCib['fencing_enabled'] },
   no_fence_drill_failed: recordDrill('failed'),
   fencing_proved: { cib: ['value="proved ', 'value="'] },
   fencing_delay_suffices: { ...recordDrill('proved', 8), facts: { corosync: undefined } },
@@ -211,15 +189,20 @@ it('has every condition hold, and every presenter green, in a healthy region', (
 });
 
 it.each(healthy.filter(({ effect }) => effect !== 'upkeep'))('has no green presenter without $name', ({ name }) => {
-  const fault = faults[name] ?? { cib: inCib[name.toUpperCase()] };
+  const fault = faults[name] ?? { cib: inCib[name] };
   expect(record(fault).state.status.conditions.find((one) => one.name === name)?.findings).not.toEqual([]);
   expect(listGreenPresenters(fault)).toEqual([]);
 });
 
-it.each(staticChecks.filter(({ severity, asks }) => severity === 'critical' && asks !== 'nodes'))(
-  'is not green while the critical check $code fails',
-  ({ code }) => expect(listGreenPresenters({ cib: inCib[code] })).toEqual([]),
+it.each(Object.keys(inCib).filter((name) => findSeverities(inCib[name]).includes('critical')))(
+  'is not green while cfha verify finds %s critical',
+  (name) => expect(listGreenPresenters({ cib: inCib[name] })).toEqual([]),
 );
+
+function findSeverities([from, to]: Fault['cib'] = ['', '']): readonly string[] {
+  const verdicts = judgeInspection(verifyFacts({}, recorded.replace(from, to)));
+  return verdicts.flatMap(({ findings }) => findings.map(({ severity }) => severity));
+}
 
 it.each([
   ['databases_open', 'cfha switchover --to db2, whose copy opens'],
@@ -229,7 +212,7 @@ it.each([
   ['quorum_present', 'systemctl start corosync-qnetd, on db3'],
   ['vip_colocation', 'pcs constraint colocation add pgvip with Promoted postgresql-clone'],
 ])('advises without %s: %s', (name, advice) => {
-  expect(record(faults[name] ?? { cib: inCib[name.toUpperCase()] }).report.todo).toContain(advice);
+  expect(record(faults[name] ?? { cib: inCib[name] }).report.todo).toContain(advice);
 });
 
 it('says no, and not unsure, if the loss of a node would end the quorum', () => {

@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { faultGroups } from '../../../scripts/faults.ts';
 import { regionDrills } from '../../../verify/region/drills/order.ts';
-import { staticChecks } from '../../../verify/static/checks.ts';
+import { statusCodes } from '../../../meta/status/codes.ts';
+import { inspectionCodes } from '../../../meta/status/inspection.ts';
 import { numbers } from '../../suites/reports/numbers.ts';
 import { root } from '../../harness/checkout.ts';
 
@@ -27,7 +28,7 @@ test('each drill names the same faults as this list', () => {
 });
 
 test('all named checks exist', () => {
-  const codes = staticChecks.map(({ code }) => code);
+  const codes = Object.keys({ ...statusCodes, ...inspectionCodes });
   const named = faults.flatMap(({ answers }) => answers.flatMap((answer) => ('check' in answer ? [answer.check] : [])));
   expect(named.filter((code) => !codes.includes(code))).toEqual([]);
 });

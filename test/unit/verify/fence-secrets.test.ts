@@ -8,9 +8,9 @@ import type { NodeState, RegionBaseline } from '../../../verify/region/drill.ts'
 import { createRegionSystem } from '../../../verify/region/system.ts';
 import type { PairBaseline } from '../../../verify/sites/drill-parts.ts';
 import { createPairSystem } from '../../../verify/sites/system.ts';
-import { collectFacts } from '../../../verify/static/facts-collection.ts';
-import { called } from '../bootstrap/pretend-calls.ts';
-import { aNode, facts, recorded } from './pretend-nodes.ts';
+import { parseCib } from '../../../lib/pacemaker/cib/sections.ts';
+import { testDevices } from '../../../watcher/measure/once.ts';
+import { facts, recorded } from './pretend-nodes.ts';
 
 const cibWithPassword = recorded.replace(/name="password_script" value="[^"]*"/, 'name="password" value="canary 7"');
 const agentError = "Failed: ipmitool -U cfha -P 'canary 7'";
@@ -22,16 +22,11 @@ const createHosts = (code: number, stdout: string): Hosts => ({
   run: (_, { argv }) => Promise.resolve({ code, stdout: argv[0] === 'sh' ? stdout : cibWithPassword, stderr: '' }),
 });
 
-test('the facts of a node contain no secret of a fence device', async () => {
-  const answer = { ...aNode('db1'), fencing: [{ to: 'db2', ok: false, says: agentError }], statusJson: '' };
-  const outputs = new Map([
-    ['date', '1'],
-    ['verify-node', JSON.stringify({ answer })],
-  ]);
-  const run: Hosts['run'] = (_, { argv }) =>
-    Promise.resolve({ code: 0, stdout: outputs.get(called(argv).program) ?? cibWithPassword, stderr: '' });
-  const { nodes } = await collectFacts({ names: ['db1'], run }, 'postgresql');
-  expect(nodes[0]?.fencing).toEqual([{ to: 'db2', ok: false, says: maskedError }]);
+test('the test of a fence device reports no secret of it', async () => {
+  const exec = () => Promise.resolve({ code: 1, stdout: '', stderr: agentError });
+  const region = { cib: parseCib(cibWithPassword), view: facts({}, cibWithPassword).cib.view, node: 'db1' };
+  const tests = await testDevices({ ...region, exec, log: () => undefined, signal: AbortSignal.abort() });
+  expect(tests?.devices['fencing']?.failure?.says).toContain(maskedError);
 });
 
 const context = { hosts: createHosts(1, agentError) } as DrillContext;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import { calculateGapLimits } from '../../../verify/region/gap-limits.ts';
-import type { NodeFacts } from '../../../verify/static/facts.ts';
+import type { InspectedHost } from '../../../status/facts/inspection.ts';
 import { facts } from './pretend-nodes.ts';
 
 const timeouts = (token: number, consensus: number) => ({
@@ -8,11 +8,11 @@ const timeouts = (token: number, consensus: number) => ({
   'runtime.config.totem.consensus': String(consensus),
 });
 
-function calculate(watchers: readonly NodeFacts['watcher'][], corosync: NodeFacts['corosync']) {
-  const { cib, nodes } = facts();
+function calculate(watchers: readonly InspectedHost['watcher'][], corosync: InspectedHost['corosync']) {
+  const { cib, hosts } = facts();
   return calculateGapLimits(
     cib,
-    nodes.map((node, n) => ({ ...node, corosync, watcher: watchers[n] })),
+    hosts.map((node, n) => ({ ...node, corosync, watcher: watchers[n] })),
   );
 }
 

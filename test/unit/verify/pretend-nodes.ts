@@ -1,10 +1,13 @@
 // The facts of the two nodes of the recorded region, which is healthy.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { buildRegionState } from '../../../status/report/region-state.ts';
+import { escapeMarkup } from '../../../lib/markup.ts';
+import type { InspectedHost, InspectedServer } from '../../../status/facts/inspection.ts';
+import type { Measurements } from '../../../status/facts/topic.ts';
+import { judgeInspection, type InspectionFacts } from '../../../status/judge/inspection-judgement.ts';
+import { listFindings, type RatedFinding } from '../../../status/judge/severity.ts';
 import type { RegionBaseline } from '../../../verify/region/drill.ts';
 import { buildRegionBaseline } from '../../../verify/region/situation.ts';
-import type { VerifyFacts, NodeFacts, PlatformFacts, ServerFacts } from '../../../verify/static/facts.ts';
 import { parseCibFacts } from '../../../status/facts/cib-facts.ts';
 
 export const recorded = readFileSync(join(import.meta.dirname, '../../recordings/cibadmin/2.1.5/region.xml'), 'utf8');
@@ -13,11 +16,9 @@ const conf = 'totem {\n  transport: knet\n  token: 3000\n}\nquorum {\n  two_node
 const settings = {
   wal_level: 'replica',
   hot_standby: 'on',
-  fsync: 'on',
-  full_page_writes: 'on',
+  data_checksums: 'on',
   max_wal_senders: '10',
   port: '5432',
-  default_transaction_read_only: 'off',
   synchronous_commit: 'on',
   recovery_min_apply_delay: '0',
   wal_log_hints: 'on',
@@ -30,57 +31,42 @@ const settings = {
   restore_command: 'cp /archive/%f %p',
 };
 
-export function aServer(changes: Partial<ServerFacts> = {}): ServerFacts {
+export function aServer(changes: Partial<InspectedServer> = {}): InspectedServer {
   return {
-    standby: false,
+    isStandby: false,
+    isReplayPaused: false,
     settings,
-    pendingRestart: [],
-    fileErrors: [],
-    replayPaused: false,
-    behindBytes: undefined,
-    streaming: false,
-    databaseBytes: 30_000_000,
-    systemId: '7',
-    timeline: 1,
-    checksums: true,
     tablespaces: [],
     outranking: [],
-    passwords: { roles: [], lines: [] },
-    slots: [{ name: 'db2', active: true, walStatus: 'reserved' }],
-    archiver: { last: '000000010000000000000003', failed: 0, failing: false },
+    weakRoles: [],
+    weakRules: [],
+    slots: [{ name: 'db2', isIdle: false }],
+    lastArchivedFile: '000000010000000000000003',
+    changedCollations: [],
     ...changes,
   };
 }
 
-export function aPlatform(changes: Partial<PlatformFacts> = {}): PlatformFacts {
-  return {
-    libraries: { glibc: '2.36', ICU: '72' },
-    collations: [],
-    tablespaces: [{ directory: '/srv/ts', state: 'ours' }],
-    starters: [],
-    needrestart: undefined,
-    upgrades: undefined,
-    ...changes,
-  };
-}
+export const someFiles = {
+  postgresVersion: '15.5',
+  hasLock: false,
+  isWalOnRoot: true,
+  walFreeBytes: 60e9,
+  environmentFiles: [],
+};
 
-export const healthyStatus = buildRegionState(parseCibFacts(recorded, undefined).view, {
-  local: undefined,
-  fencing: [],
-  now: new Date(0),
-}).status;
-
-export function aNode(node: string, changes: Partial<NodeFacts> = {}): NodeFacts {
-  const [other, own] = node === 'db1' ? ['db2', '10.77.0.11'] : ['db1', '10.77.0.12'];
-  const yes = (to: string) => ({ to, ok: true, says: 'yes' });
+export function aNode(node: string, changes: Partial<InspectedHost> = {}): InspectedHost {
+  const isPrimary = node === 'db1';
+  const addresses = (isPrimary ? ['10.77.0.11', '10.77.0.100'] : ['10.77.0.12']).map((address) => ({
+    address,
+    prefix: 24,
+  }));
   return {
     node,
-    status: healthyStatus,
-    agent: 'a'.repeat(64),
-    versions: { pacemaker: '2.1.5', corosync: '3.1.7', postgres: '15.5', cfha: '0.1' },
-    corosyncConf: { hash: 'c'.repeat(64), text: conf },
-    links: [yes('2')].map((one) => ({ ...one, says: 'connected' })),
-    configuration: { state: 'accepted', because: '' },
+    versions: { agent: 'a'.repeat(16), pacemaker: '2.1.5', corosync: '3.1.7', cfha: '0.1' },
+    corosyncConf: conf,
+    brokenLinks: [],
+    trialStart: { state: 'accepted', because: '' },
     corosync: {
       'runtime.config.totem.token': '3000',
       'totem.transport': 'knet',
@@ -89,43 +75,86 @@ export function aNode(node: string, changes: Partial<NodeFacts> = {}): NodeFacts
       'runtime.votequorum.two_node': '1',
       'runtime.votequorum.expected_votes': '2',
     },
-    units: {
-      'pacemaker.service': { active: true, enabled: true },
-      'postgresql.service': { active: false, enabled: false },
-    },
+    units: [
+      { name: 'pacemaker.service', isEnabled: true },
+      { name: 'postgresql.service', isEnabled: false },
+    ],
+    runsSbd: false,
     clockMs: 0,
     clockErrorMs: 5,
-    synchronised: true,
-    lock: node === 'db1',
-    restored: undefined,
-    container: undefined,
-    healthUser: 'cfha_health',
-    watcher: undefined,
-    server: node === 'db1' ? aServer() : aServer({ standby: true, streaming: true, behindBytes: 0, slots: [] }),
-    ports: [yes(other)],
-    logins: [yes(other)],
-    fencing: [yes('db1'), yes('db2')],
-    addresses: [
-      { device: 'eth0', address: `${own}/24` },
-      ...(node === 'db1' ? [{ device: 'eth0', address: '10.77.0.100/24' }] : []),
-    ],
+    isClockSynchronised: true,
+    endpointUser: 'cfha_health',
+    files: { ...someFiles, hasLock: isPrimary },
+    server: isPrimary ? aServer() : aServer({ isStandby: true, slots: [] }),
+    refusedLogins: {},
+    interfaces: [{ device: 'eth0', mac: isPrimary ? '02:77:00:00:00:0b' : '02:77:00:00:00:0c', addresses }],
     names: { db1: ['10.77.0.11'], db2: ['10.77.0.12'] },
-    macs: { eth0: node === 'db1' ? '02:77:00:00:00:0b' : '02:77:00:00:00:0c' },
-    walOnRoot: true,
-    copyObstacle: undefined,
-    ipc: { uid: 107, systemUidMax: 999, removed: true },
-    environmentFiles: [],
-    certificates: [{ file: '/var/lib/pcsd/pcsd.crt', days: 3000 }],
-    platform: aPlatform(),
-    disks: ['data', 'WAL'].map((what) => ({ what, freeBytes: 60e9, bytes: 100e9 })),
+    ipc: { uid: 107, systemUidMax: 999, isRemoved: true },
+    isJournalVolatile: false,
+    exclusiveNetworks: [],
+    starters: [],
+    automaticRestarts: [],
+    automaticInstallations: [],
+    tablespaces: [{ directory: '/srv/ts', state: 'ours' }],
     ...changes,
   };
 }
 
-export function facts(changes: Partial<VerifyFacts> = {}, cib = recorded): VerifyFacts {
-  const restored = { to: '000000010000000000000003', ok: true, says: 'yes' };
-  const nodes = [aNode('db1'), aNode('db2', { restored })];
-  return { cib: parseCibFacts(cib, 'postgresql'), nodes, silent: {}, drift: [], ...changes };
+const healthyTopics: Readonly<Record<string, unknown>> = {
+  disks: [],
+  lossy_links: [],
+  cib_saved: true,
+  placement: { defects: [] },
+  replay: { replay: 'in time' },
+  reach: { port: 5432, silent: {} },
+  login: { primary: 'db1' },
+  fence: { unit: 'cfha-watcher', devices: { fencing: { on: ['db1', 'db2'] } } },
+  server: { defects: [], sorting: {}, rules: [[1, 'a']], own: [], unloaded: false, pending: [], unopenable: [] },
+  application: { unopenable: [], barred: [], expiring: [], lax: [], wraparound: null, sequences: [] },
+};
+
+export type Topics = Readonly<Record<string, object>>;
+
+/** Returns the measurements of a healthy node. A change replaces a list, and the named keys of an object. */
+export function measure(changes: Topics = {}): Measurements[string] {
+  const change = (value: unknown, more?: object) =>
+    Array.isArray(more) || more === undefined ? (more ?? value) : { ...(value as object), ...more };
+  return Object.fromEntries(
+    Object.entries({ ...changes, ...healthyTopics }).map(([name, value]) => [
+      name,
+      { value: change(value, changes[name]), within: 9 },
+    ]),
+  );
+}
+
+export function facts(changes: Partial<InspectionFacts> = {}, cib = recorded): InspectionFacts {
+  return {
+    cib: parseCibFacts(cib, 'postgresql'),
+    hosts: [aNode('db1'), aNode('db2', { restoreFailure: null })],
+    unreachable: {},
+    measurements: { db1: measure(), db2: measure() },
+    statuses: [],
+    drift: [],
+    now: new Date(1000),
+    ...changes,
+  };
+}
+
+/** Returns what `cfha verify` reports under a code. */
+export function findCode(code: string, of: InspectionFacts): readonly RatedFinding[] {
+  return listFindings(judgeInspection(of)).filter((one) => one.code === code);
+}
+
+/** Returns the recorded CIB without a fence device, and with only these parameters of the agent. */
+export function formatCibWith(parameters: Readonly<Record<string, string>>): string {
+  const pairs = Object.entries(parameters).map(
+    ([name, value]) => `<nvpair id="${name}" name="${name}" value="${escapeMarkup(value)}"/>`,
+  );
+  return recorded
+    .replace(/<primitive [^>]*class="stonith".*?<\/primitive>/s, '')
+    .replace(/(?<=<instance_attributes id="postgresql-instance_attributes">).*?(?=<\/instance_attributes>)/s, () =>
+      pairs.join(''),
+    );
 }
 
 /** Returns the baseline of a drill on a healthy region; by default on the recorded one. */

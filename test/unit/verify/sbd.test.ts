@@ -1,9 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
-import { hostLossCheck } from '../../../verify/static/checks/host-loss.ts';
 import { regionDrills } from '../../../verify/region/drills/order.ts';
 import { calculateGapLimits } from '../../../verify/region/gap-limits.ts';
-import { judgeStaticChecks } from '../../../verify/static/checks.ts';
-import { aBaseline, aNode, facts, recorded } from './pretend-nodes.ts';
+import { aBaseline, aNode, facts, findCode, recorded } from './pretend-nodes.ts';
 
 describe('a region with fence_sbd', () => {
   const found = facts({}, recorded.replaceAll('fence_vmware_soap', 'fence_sbd'));
@@ -16,8 +14,8 @@ describe('a region with fence_sbd', () => {
   });
 
   it('may need longer for the loss of a node', () => {
-    const { cib, nodes } = facts();
-    expect(calculateGapLimits(found.cib, nodes).nodeLoss).toBeGreaterThan(calculateGapLimits(cib, nodes).nodeLoss);
+    const { cib, hosts } = facts();
+    expect(calculateGapLimits(found.cib, hosts).nodeLoss).toBeGreaterThan(calculateGapLimits(cib, hosts).nodeLoss);
   });
 });
 
@@ -32,31 +30,33 @@ describe('a region with diskless sbd and no device', () => {
       .replace('name="stonith-enabled" value="true"', `name="stonith-watchdog-timeout" value="${timeout}"`)
       .replace(/<primitive [^>]*class="stonith".*?<\/primitive>/s, '')
       .replace('</nodes>', nodes);
-    expect(judgeStaticChecks(facts({}, cib)).find(({ code }) => code === 'FENCING_EVERY_NODE')?.verdict).toBe(verdict);
+    const found = ['FENCE_DEVICE_MISSING', 'FENCE_DEVICE_UNUSABLE'].flatMap((code) => findCode(code, facts({}, cib)));
+    expect(found.length > 0 ? 'broken' : 'held').toBe(verdict);
   });
 });
 
-describe('the check HOST_LOSS', () => {
+describe('the loss of a host', () => {
   const levels = ['db1', 'db2'].map(
     (node) => `<fencing-level id="${node}" target="${node}" index="9" devices="watchdog"/>`,
   );
   const cib = recorded
     .replace('name="stonith-enabled" value="true"', 'name="stonith-watchdog-timeout" value="20"')
     .replace('</configuration>', `<fencing-topology>${levels.join('')}</fencing-topology>$&`);
-  const corosync = { 'quorum.device.model': 'net' };
+  const corosyncConf = 'quorum {\ndevice {\nnet {\nhost: db3\n}\n}\n}\n';
 
   it.each([
-    { name: 'a watchdog level', xml: cib, node: { runsSbd: true, corosync }, verdict: 'held' },
-    { name: 'a level without sbd', xml: cib, node: { corosync }, verdict: 'broken' },
+    { name: 'a watchdog level', xml: cib, node: { runsSbd: true, corosyncConf }, verdict: 'held' },
+    { name: 'a level without sbd', xml: cib, node: { corosyncConf }, verdict: 'broken' },
     { name: 'a level without a third vote', xml: cib, node: { runsSbd: true }, verdict: 'broken' },
-    { name: 'sbd without a level', xml: recorded, node: { runsSbd: true, corosync }, verdict: 'broken' },
+    { name: 'sbd without a level', xml: recorded, node: { runsSbd: true, corosyncConf }, verdict: 'broken' },
     {
       name: 'shared disks',
       xml: recorded.replaceAll('fence_vmware_soap', 'fence_sbd'),
       node: { runsSbd: true },
       verdict: 'held',
     },
-  ])('judges $name', ({ xml, node, verdict }) =>
-    expect(hostLossCheck.judge(facts({ nodes: [aNode('db1', node), aNode('db2', node)] }, xml)).verdict).toBe(verdict),
-  );
+  ])('judges $name', ({ xml, node, verdict }) => {
+    const found = findCode('HOST_LOSS_WAITS', facts({ hosts: [aNode('db1', node), aNode('db2', node)] }, xml));
+    expect(found.length > 0 ? 'broken' : 'held').toBe(verdict);
+  });
 });

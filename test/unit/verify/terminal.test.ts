@@ -7,7 +7,7 @@ import type { VerificationResult } from '../../../verify/verification-result.ts'
 
 const checked: VerificationResult = {
   subject: 'region',
-  checks: [],
+  verdicts: [],
   drills: [],
   refused: undefined,
   changed: undefined,

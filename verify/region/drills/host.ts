@@ -52,7 +52,7 @@ const buildDeviceCleanupCommands = ({ cib }: RegionBaseline, node: string): stri
   );
 
 function refuseHostLoss(s: RegionBaseline): string | undefined {
-  if (s.cib.view.watchdogFencing !== true) return 'the region has no watchdog level: see the check HOST_LOSS';
+  if (s.cib.view.watchdogFencing !== true) return 'the region has no watchdog level: see cfha explain HOST_LOSS_WAITS';
   const hosts = listFenceDeviceHosts(s);
   const open = listFenceDevices(s.cib).find(({ agent }, i) => hosts[i] === '' && agent !== 'stonith:fence_watchdog');
   return open && `the drill cannot block the fence device ${open.id}, which has no option ip`;

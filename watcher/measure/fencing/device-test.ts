@@ -20,19 +20,21 @@ import type { FenceSetup } from '../../../lib/pacemaker/fencing/setup.ts';
 import { findSlowAnswer } from '../../../lib/pacemaker/fencing/timeout.ts';
 
 /** Pacemaker's default limit for a fencing. */
-const querySeconds = 60;
+export const querySeconds = 60;
 const probeMs = 3000;
 /** How often the circumstances of the tests are compared. That starts no process. */
 const intervalMs = 5000;
+
+export function listTestedDevices({ view, node }: MeasureContext): readonly Device[] {
+  const name = getNodeName(findNode(view, node));
+  return view.fenceSetup.devices.filter((one) => reportsState(one) && !one.disabled && !Object.hasOwn(one.bans, name));
+}
 
 export function createDeviceTester(): Measurer<DeviceTests> {
   const tests = new Map<string, LastTest>();
   const measure = async (context: MeasureContext): Promise<DeviceTests> => {
     const { view, node } = context;
-    const devices = view.fenceSetup.devices.filter(
-      (device) =>
-        reportsState(device) && !device.disabled && !Object.hasOwn(device.bans, getNodeName(findNode(view, node))),
-    );
+    const devices = listTestedDevices(context);
     const isPrimary = findNode(view, node)?.role === 'Promoted';
     for (const [id, last] of tests) tests.set(id, { ...last, isPrimary });
     // Some devices allow only one session, which Pacemaker needs for a lost node.

@@ -1,4 +1,5 @@
 // A region with `tls: { issue: internal }`: built, its primary lost and rewound, its certificates renewed under writes.
+import type { JsonReport } from '../verify.ts';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RegionCase } from '../../suite/on-testbed.ts';
@@ -144,12 +145,10 @@ async function addedAndRemoved(stage: Stage): Promise<void> {
 
 /** The checks that connect over the network, or compare the region with its file. */
 async function checkStatically(run: Run): Promise<void> {
-  const { checks } = JSON.parse(await run(undefined, 'verify', '--static', '--json')) as {
-    checks: readonly { code: string; verdict: string; evidence: readonly string[] }[];
-  };
-  for (const wanted of ['REPLICATION_LOGIN', 'CERTIFICATES', 'DRIFT']) {
-    const found = checks.find(({ code }) => code === wanted);
-    expect(found?.verdict === 'held', `${wanted}: ${JSON.stringify(found)}`);
+  const { conditions } = JSON.parse(await run(undefined, 'verify', '--static', '--json')) as JsonReport;
+  for (const wanted of ['replication_admitted', 'all_nodes_can_follow', 'certificate_lasts', 'no_drift']) {
+    const found = conditions.find(({ name }) => name === wanted);
+    expect(found?.state === 'holds', `${wanted}: ${JSON.stringify(found)}`);
   }
 }
 

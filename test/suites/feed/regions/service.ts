@@ -106,7 +106,7 @@ async function reportDeadAndHungService(scene: Scene): Promise<void> {
   await untilPrinted(
     scene,
     ['admin', scene.cfha, 'verify', scene.region.path, '--static'],
-    /db1: cfha-feed does not run[^]*db2: cfha-feed hangs/,
+    /FAIL FEED_REPAIR_STOPPED .*db1 does not run[^]*db2 hangs/,
   );
   await untilPrinted(scene, ['db1', 'cfha', 'status'], /service on db1 does not run[^]*service on db2 hangs/);
   await untilPrinted(scene, ['db2', 'cfha', 'check', 'warnings'], /WARNING.*service on db1 does not run/);

@@ -17,7 +17,7 @@ import { formatCertificateSql } from '../../../../status/collect/server/certific
 import { primaryTimelineSql } from '../../../../status/judge/cluster/timeline-records.ts';
 import { shutdownBlockersSql } from '../../../../roles/switchover/shutdown-blockers.ts';
 import { buildRetentionSql } from '../../../../sites/wal-retention/policy.ts';
-import { collationQueries, serverFactsQuery } from '../../../../verify/static/readers/server-queries.ts';
+import { collationQueries, serverSql } from '../../../../status/collect/inspection/server.ts';
 import { serverWalStateSql } from '../../../../wal/required-wal.ts';
 import { postgresPrograms } from '../../../harness/agent/programs.ts';
 import { aSpec } from '../../../unit/bootstrap/pretend-hosts.ts';
@@ -79,7 +79,7 @@ function scripts({ folder }: HostileDatabase): void {
   const texts = {
     'cfha bootstrap': formatServerFactsSql(aSpec()),
     'roles of a region': formatRolesAndDatabasesSql(aSpec(), verifiers),
-    'cfha verify': serverFactsQuery,
+    'cfha verify': serverSql,
     collations: collationQueries.join(';\n'),
   };
   for (const [name, input] of Object.entries(texts)) {

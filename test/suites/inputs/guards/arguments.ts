@@ -15,12 +15,10 @@ import { inRelease } from '../../../harness/platforms/in-release.ts';
 import type { Case } from '../../../harness/suite/case.ts';
 import { installPackages } from '../../../harness/suite/debian-packages.ts';
 import { expect } from '../../../harness/waiting.ts';
-import { facts } from '../../../unit/verify/pretend-nodes.ts';
+import { facts, formatCibWith } from '../../../unit/verify/pretend-nodes.ts';
 import { callWith, type NodeCall } from '../../../../lib/host/node-calls/call.ts';
-import { buildNodeRequest } from '../../../../verify/static/node-request.ts';
-import { nodeFactsCall } from '../../../../verify/static/readers/node.ts';
-import { restoreTestCall } from '../../../../verify/static/readers/restore-test.ts';
-import { instanceCall } from '../../../../verify/static/readers/instance.ts';
+import { inspectCopyCall } from '../../../../status/collect/inspection/files.ts';
+import { inspectNodeCall } from '../../../../verify/static/node-calls.ts';
 
 /** Keeps a program from this machine's network, from the sockets of its services, and from root's files. */
 const isolation = [
@@ -75,10 +73,20 @@ async function testLogin(server: Server): Promise<void> {
   const { layout } = await create(server);
   writeFileSync(join(layout.data, 'pg_hba.conf'), 'local all postgres peer\nlocal replication copier scram-sha-256\n');
   await asSuperuser(server, "CREATE ROLE copier LOGIN REPLICATION PASSWORD ' my canary '; SELECT pg_reload_conf()");
-  const { instance } = buildNodeRequest(buildCibWithSecrets(server), 'db1');
   const logIn = async (options: string): Promise<string> => {
-    const request = { ...instance, peers: [server.root], conninfo: `user=copier port=${server.port} ${options}` };
-    return (await traceCall(server, instanceCall, request, { user: 'postgres' })).logins[0]?.says ?? '';
+    const login = {
+      repuser: 'copier',
+      pgport: String(server.port),
+      psql: `${server.bindir}/psql`,
+      primary_conninfo_opt: options,
+    };
+    // The name of the other node is the directory of the server's socket.
+    const cibText = formatCibWith({ ...buildCibWithSecrets(server).postgres.attributes, ...login }).replaceAll(
+      'db2',
+      server.root,
+    );
+    const { host } = await traceCall(server, inspectNodeCall, { cibText, resource: 'postgresql', node: 'db1' });
+    return Object.values(host.refusedLogins)[0] ?? 'yes';
   };
   const passfile = join(server.root, 'passfile');
   await must(['install', '-o', 'postgres', '-m', '600', '/dev/null', passfile]);
@@ -108,11 +116,17 @@ async function listReportCommands(cib: CibFacts): Promise<string> {
 
 async function testScripts(server: Server): Promise<void> {
   const cib = buildCibWithSecrets(server);
-  await traceCall(server, nodeFactsCall, buildNodeRequest(cib, 'db1'));
+  const cibText = formatCibWith(cib.postgres.attributes);
+  await traceCall(server, inspectNodeCall, { cibText, resource: 'postgresql', node: 'db1' });
   await traceScript(server, await listReportCommands(cib));
-  const restore = { user: 'postgres', command: 'TOKEN=canary printenv TOKEN >%p', wal: 'WAL' };
-  const restored = await traceCall(server, restoreTestCall, restore, { user: 'postgres' });
-  expectEqual(restored.says, 'yes', 'the test of restore_command');
+  const restore = { user: 'postgres', command: 'TOKEN=canary printenv TOKEN >%p', file: 'WAL' };
+  const restored = await traceCall(
+    server,
+    inspectCopyCall,
+    { pgdata: server.root, tablespaces: [], restore },
+    { user: 'postgres' },
+  );
+  expectEqual(restored.restoreFailure, null, 'the test of restore_command');
   await traceCall(
     server,
     settingTestCall,

@@ -98,7 +98,7 @@ async function expectCalls(sites: Sites): Promise<void> {
   const status = await callFirstSite(sites, siteCallArgv(config.ssh.user, ['status', '--json']));
   expect(status.code === 4 && status.stdout.includes('"db1"'), `status: ${JSON.stringify(status)}`);
   const { stdout, stderr } = await sites.db1.run(['cfha', 'sites', 'verify', '--static', '--json']);
-  expect(stdout.includes('"evidence":["both sites answer"]'), stdout + stderr);
+  expect(stdout.includes('{"name":"sites_answer","state":"holds"'), stdout + stderr);
 }
 
 async function testLogin(sites: Sites): Promise<void> {

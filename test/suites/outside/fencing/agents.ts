@@ -78,11 +78,12 @@ async function verifyDevicesBuiltByHand(release: Release): Promise<void> {
     describeDevice('fence_kdump', { pcmk_host_list: 'db1 db2' }),
     describeDevice('fence_vmware_rest', { ...options, password: 'lrm://', plug: first.name, pcmk_host_list: 'db1' }),
   ];
-  const reader = new URL('../../../../verify/static/readers/power-states.ts', import.meta.url);
+  const reader = new URL('../../../../watcher/measure/fencing/device-test.ts', import.meta.url);
   const spawn = new URL('../../../../lib/host/processes/spawn.ts', import.meta.url);
-  const input = `import { readPowerStates } from '${reader.href}'; import { createSpawnExec } from '${spawn.href}';
+  const input = `import { testDevice } from '${reader.href}'; import { createSpawnExec } from '${spawn.href}';
     const queries = ${JSON.stringify(listPowerQueries(devices, ['db1', 'db2']))};
-    for (const { to, says } of await readPowerStates(createSpawnExec(), queries)) console.log(to, says);`;
+    const { on, failure } = await testDevice(queries, createSpawnExec());
+    console.log(failure?.node ?? on.join(), failure?.says ?? 'yes');`;
   const ask = async (): Promise<string> => (await release.run([process.execPath], { input })).stdout.trim();
   const secrets = '/var/lib/pacemaker/lrm/secrets/device';
   await withVcenter(release, inventory, async () => {

@@ -1,7 +1,11 @@
 // The commands of pcs that cfha prints as advice. The commands are read from the sources, so new advice is tested too.
 import assert from 'node:assert/strict';
 import { selectDialect } from '../../../../lib/pacemaker/dialect.ts';
-import { staticChecks } from '../../../../verify/static/checks.ts';
+import { judgeInspection } from '../../../../status/judge/inspection-judgement.ts';
+import { listFindings } from '../../../../status/judge/severity.ts';
+import { describeRemedy } from '../../../../verify/report/static-text.ts';
+import { inCib } from '../../../unit/verify/broken-cibs.ts';
+import { facts, recorded } from '../../../unit/verify/pretend-nodes.ts';
 import { root } from '../../../harness/checkout.ts';
 import { cibPath } from '../../../harness/platforms/cib-file.ts';
 import { inEachRelease, type Release } from '../../../harness/platforms/in-release.ts';
@@ -38,8 +42,14 @@ async function lookUpCommands(release: Release): Promise<void> {
 /** Matches a command that works on a file, up to the prose after it. */
 const commandPattern = /(?<=pcs )(?:resource|stonith|constraint|property) (?!cleanup)(?:"[^"]*"|[^,;("])+/g;
 
-/** The advice of other commands than `cfha verify`, as far as it has another form. */
+/** The advice that no broken CIB provokes, as far as it has another form. */
 const otherAdvice = [
+  'resource update pgvip nic=',
+  'resource manage CLONE',
+  'resource enable CLONE',
+  'stonith create board fence_ipmilan ip=127.0.0.1',
+  'stonith enable DEVICE',
+  'stonith update DEVICE pcmk_reboot_timeout=SECONDS',
   'constraint location DEVICE prefers db1=0 db2=0',
   'node standby db1',
   'node unmaintenance db1',
@@ -49,17 +59,14 @@ const otherAdvice = [
 ];
 
 const placeholders: readonly (readonly [string | RegExp, string])[] = [
-  ['create DEVICE AGENT OPTION=VALUE', 'create board fence_ipmilan ip=127.0.0.1'],
-  ['OPTION=VALUE', 'power_timeout=30'],
   ['create pgvip', 'create other'],
-  ['ip=ADDRESS', 'ip=127.0.0.9'],
   ['NAME=VALUE', 'pgport=5433'],
   ['NAME', 'monitor'],
   ['DEVICE', 'fencing'],
   ['RESOURCE', 'postgresql'],
   ['CLONE', 'postgresql-clone'],
-  [' ID', ' ban'],
-  [/PREFIX|SECONDS|NUMBER_OF_NODES/g, '1'],
+  [/(?<=constraint delete) .*/g, ' ban'],
+  ['SECONDS', '1'],
 ];
 
 async function followAdvice(release: Release): Promise<void> {
@@ -67,7 +74,9 @@ async function followAdvice(release: Release): Promise<void> {
   const ban = '<rsc_location id="ban" rsc="pgvip" node="db2" score="-INFINITY"/>';
   const region = cib.read().replace(/(?<=<constraints>).*(?=<\/constraints>)/s, ban);
   const promoted = selectDialect(cib.survey.versions).role('Promoted');
-  const remedies = staticChecks.flatMap(({ remedy }) => remedy.match(commandPattern) ?? []);
+  const remedies = Object.values(inCib)
+    .flatMap(([from, to]) => listFindings(judgeInspection(facts({}, recorded.replace(from, to)))))
+    .flatMap((finding) => describeRemedy(finding).match(commandPattern) ?? []);
   assert.notEqual(remedies.length, 0);
   const refused: string[] = [];
   for (const advice of new Set([...remedies, ...otherAdvice])) {

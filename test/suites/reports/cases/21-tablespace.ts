@@ -34,7 +34,7 @@ const rewound: TestbedCase = {
     await sql(primary, "create tablespace t location '/srv/ts'");
     await sql(primary, 'create table spaced tablespace t as select 1 as n');
     const { broken } = await verify(stage, '--static');
-    expect(broken.includes('TABLESPACES'), `broken checks: ${broken.join()}`);
+    expect(broken.includes('TABLESPACE_MISSING'), `broken checks: ${broken.join()}`);
     await sh(standby, `${createDirectory}; crm_resource --cleanup`);
     await region.untilReceives(standby, 180);
     await region.untilStreaming(60);

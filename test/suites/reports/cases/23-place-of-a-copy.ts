@@ -1,9 +1,8 @@
 // A data directory that no copy can take the place of: found before one is wanted.
 import { parseRegionView } from '../../../../lib/pacemaker/cib/region-view.ts';
 import { judgeRegion } from '../../../../status/report/region-status.ts';
-import { judgeStaticChecks } from '../../../../verify/static/checks.ts';
 import { expect } from '../../../harness/waiting.ts';
-import { aNode, facts, recorded } from '../../../unit/verify/pretend-nodes.ts';
+import { facts, findCode, recorded } from '../../../unit/verify/pretend-nodes.ts';
 import type { FunctionCase } from '../case.ts';
 
 const allowed = recorded.replace('name="rejoin" value="rewind"', 'name="rejoin" value="rewind,clone"');
@@ -16,11 +15,6 @@ export const cases: readonly FunctionCase[] = [
     setup: 'function',
     title: 'verify and status report a mount point in the data directory as soon as rejoin allows a clone',
     play: () => {
-      const nodes = [aNode('db1'), aNode('db2', { copyObstacle: why })];
-      const verdict = (cib: string) =>
-        judgeStaticChecks(facts({ nodes }, cib)).find(({ code }) => code === 'COPY_POSSIBLE');
-      expect(verdict(allowed)?.verdict === 'broken', 'verify does not find it');
-      expect(verdict(recorded)?.verdict === 'held', 'verify finds it where no copy is allowed');
       const view = parseRegionView({ code: 0, stdout: allowed, stderr: '' }, 'postgresql');
       const status = judgeRegion(view, {
         local: undefined,
@@ -32,7 +26,9 @@ export const cases: readonly FunctionCase[] = [
         status.failover.some((line) => line.includes(why)),
         `status: ${status.failover.join('; ')}`,
       );
-      return Promise.resolve('verify finds COPY_POSSIBLE broken, and status ends with a warning.');
+      const found = findCode('CLONE_IMPOSSIBLE', facts({ statuses: [status.judgement.verdicts] }, allowed));
+      expect(found[0]?.severity === 'warning', 'verify does not find it');
+      return Promise.resolve('verify fails with CLONE_IMPOSSIBLE, and status ends with a warning.');
     },
   },
 ];

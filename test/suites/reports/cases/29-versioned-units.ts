@@ -1,8 +1,7 @@
 // Units that start PostgreSQL beside the cluster, under whatever name.
-import { findUnitStarters } from '../../../../node/facts/starters.ts';
-import { judgeStaticChecks } from '../../../../verify/static/checks.ts';
+import { findUnitStarters, selectStartersForData } from '../../../../node/facts/starters.ts';
 import { expect } from '../../../harness/waiting.ts';
-import { aNode, aPlatform, facts } from '../../../unit/verify/pretend-nodes.ts';
+import { aNode, facts, findCode } from '../../../unit/verify/pretend-nodes.ts';
 import type { FunctionCase } from '../case.ts';
 
 const data = '/var/lib/postgresql/15/main';
@@ -27,13 +26,11 @@ export const cases: readonly FunctionCase[] = [
     setup: 'function',
     title: 'units of any name that start PostgreSQL on the data are found by their command',
     play: () => {
-      const starters = findUnitStarters(shown, []);
-      const nodes = [aNode('db1', { platform: aPlatform({ starters }) }), aNode('db2')];
-      const found = judgeStaticChecks(facts({ nodes })).find(({ code }) => code === 'OTHER_STARTERS');
-      const told = found?.evidence.join('; ') ?? 'no such check';
-      expect(found?.verdict === 'broken', `OTHER_STARTERS is ${found?.verdict ?? 'missing'}`);
+      const starters = selectStartersForData(findUnitStarters(shown, []), data);
+      const found = findCode('STARTED_ELSEWHERE', facts({ hosts: [aNode('db1', { starters }), aNode('db2')] }));
+      const told = found.map(({ says }) => says).join('; ');
       for (const unit of Object.keys(units)) expect(told.includes(unit), `${unit} is not in: ${told}`);
-      return Promise.resolve(`cfha verify reports OTHER_STARTERS: ${told}.`);
+      return Promise.resolve(`cfha verify reports STARTED_ELSEWHERE: ${told}.`);
     },
   },
 ];

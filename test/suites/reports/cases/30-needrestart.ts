@@ -1,16 +1,21 @@
 // Programs that restart or update the cluster's services by themselves.
-import { judgeStaticChecks } from '../../../../verify/static/checks.ts';
-import type { PlatformFacts } from '../../../../verify/static/facts.ts';
+import {
+  listAutomaticInstallations,
+  listAutomaticRestarts,
+  type AutomaticUpdates,
+} from '../../../../node/facts/automatic-updates.ts';
 import { offered } from '../../../harness/region/kinds/bare-servers.ts';
 import { verify } from '../../../harness/region/verify.ts';
 import { expect } from '../../../harness/waiting.ts';
-import { aNode, aPlatform, facts } from '../../../unit/verify/pretend-nodes.ts';
+import { aNode, facts, findCode } from '../../../unit/verify/pretend-nodes.ts';
 import type { Case, TestbedCase } from '../case.ts';
 
-const verdictOf = (code: string, platform: Partial<PlatformFacts>): string => {
-  const nodes = [aNode('db1', { platform: aPlatform(platform) }), aNode('db2')];
-  return judgeStaticChecks(facts({ nodes })).find((one) => one.code === code)?.verdict ?? 'missing';
-};
+function verdictOf(updates: AutomaticUpdates): string {
+  const automaticRestarts = listAutomaticRestarts(updates);
+  const automaticInstallations = listAutomaticInstallations(updates, 'postgresql-15');
+  const hosts = [aNode('db1', { automaticRestarts, automaticInstallations }), aNode('db2')];
+  return findCode('AUTOMATIC_UPDATES', facts({ hosts })).length > 0 ? 'broken' : 'held';
+}
 
 const programs = ['needrestart', 'unattended-upgrades'];
 
@@ -30,7 +35,9 @@ const installed: TestbedCase = {
       `apt-get -q update; DEBIAN_FRONTEND=noninteractive apt-get -qy --no-install-recommends install ${programs.join(' ')}`,
     );
     const { broken } = await verify(stage, '--static');
-    expect(broken.join() === 'NEEDRESTART,UNATTENDED_UPGRADES', `broken checks: ${broken.join()}`);
+    expect(broken.join() === 'AUTOMATIC_UPDATES', `broken checks: ${broken.join()}`);
+    const { stdout } = await stage.on('admin', [stage.cfha, 'verify', stage.region.path, '--static']);
+    for (const program of programs) expect(stdout.includes(`on ${standby}, ${program}`), stdout);
     // The preflight probes the hosts of a new region, and of an adoption.
     const { stderr } = await stage.on('admin', [stage.cfha, 'adopt', stage.region.path, '--plan']);
     for (const program of programs) expect(stderr.includes(`AUTOMATIC_UPDATES: ${standby}: ${program}`), stderr);
@@ -50,23 +57,17 @@ export const cases: readonly Case[] = [
     title: 'needrestart, unattended-upgrades and dnf-automatic that restart the cluster are found',
     play: () => {
       const needrestart = { mode: 'a', units: ['corosync.service', 'pacemaker.service'] };
-      const all: readonly (readonly [string, string, Partial<PlatformFacts>])[] = [
-        ['NEEDRESTART', 'broken', { needrestart }],
-        ['NEEDRESTART', 'held', { needrestart: { mode: 'a', units: [] } }],
-        ['UNATTENDED_UPGRADES', 'broken', { upgrades: { by: 'apt', except: [] } }],
-        ['UNATTENDED_UPGRADES', 'held', { upgrades: { by: 'apt', except: ['corosync', 'pacemaker', 'postgresql'] } }],
-        ['UNATTENDED_UPGRADES', 'broken', { upgrades: { by: 'dnf', except: ['corosync*', 'pacemaker*'] } }],
-        [
-          'UNATTENDED_UPGRADES',
-          'held',
-          { upgrades: { by: 'dnf', except: ['corosync*', 'pacemaker*', 'postgresql*'] } },
-        ],
+      const all: readonly (readonly [string, AutomaticUpdates])[] = [
+        ['broken', { needrestart }],
+        ['held', { needrestart: { mode: 'a', units: [] } }],
+        ['broken', { upgrades: { by: 'apt', except: [] } }],
+        ['held', { upgrades: { by: 'apt', except: ['corosync', 'pacemaker', 'postgresql'] } }],
+        ['broken', { upgrades: { by: 'dnf', except: ['corosync*', 'pacemaker*'] } }],
+        ['held', { upgrades: { by: 'dnf', except: ['corosync*', 'pacemaker*', 'postgresql*'] } }],
       ];
-      for (const [code, verdict, platform] of all)
-        expect(verdictOf(code, platform) === verdict, `${code} is not ${verdict} with ${JSON.stringify(platform)}`);
-      return Promise.resolve(
-        'cfha verify reports NEEDRESTART and UNATTENDED_UPGRADES until the services are left out.',
-      );
+      for (const [verdict, updates] of all)
+        expect(verdictOf(updates) === verdict, `the verdict is not ${verdict} with ${JSON.stringify(updates)}`);
+      return Promise.resolve('cfha verify reports AUTOMATIC_UPDATES until the services are left out.');
     },
   },
 ];

@@ -1,5 +1,6 @@
 // The drills in which the first site is lost, from the administrator's host with the simulated vCenter; and drills from
 // a site.
+import { parseFindings } from '../../../harness/region/verify.ts';
 import {
   built,
   gtm,
@@ -18,10 +19,8 @@ import { copyConfig, nothingLeft } from '../verified.ts';
 import { writeAdminConfig, writeAdminFile } from './status.ts';
 
 type Drill = Readonly<{ name: string; verdict: string; because: readonly string[]; played?: { rebooted: string[] } }>;
-type Check = Readonly<{ code: string; verdict: string; evidence: readonly string[] }>;
 type Report = Readonly<{
   verdict: { says: string };
-  checks: readonly Check[];
   drills: readonly Drill[];
   changed: readonly string[] | null;
 }>;
@@ -37,10 +36,9 @@ async function verify(
   const { code, stdout, stderr } = await pair.on(node, [...argv, ...options], { timeoutMs: 1_800_000 });
   pair.say(stderr.trim());
   expect(stdout.startsWith('{'), `exit code ${code}, and no report: ${stdout}`);
-  const { verdict: outcome, checks, drills, changed } = JSON.parse(stdout) as Report;
+  const { verdict: outcome, drills, changed } = JSON.parse(stdout) as Report;
   pair.say(`   ${outcome.says}`);
-  for (const check of checks.filter(({ verdict }) => verdict === 'broken'))
-    pair.say(`   ${check.code}: ${check.evidence.join('; ')}`);
+  for (const finding of parseFindings(stdout)) pair.say(`   ${finding.code}: ${finding.says}`);
   const verdicts = drills.map(({ name, verdict }) => `${name} ${verdict}`).join(', ');
   expect(changed?.length === 0, `not as it was: ${changed?.join('; ') ?? 'not compared'}`);
   expect(code === expected[0] && verdicts === expected[1], `exit code ${code}: ${verdicts}`);

@@ -19,7 +19,6 @@ const known: Readonly<Record<string, string>> = {
   'bootstrap/source/physical/clone.ts': 'it reads the server’s own settings, which ours would hide',
   'bootstrap/source/copy/source-problem.ts': 'a role of another region’s server, which may not choose them',
   'bootstrap/source/look/answers.ts': 'PostgreSQL 9.2 lacks some of them, and they would hide the server’s own',
-  'verify/static/readers/logins.ts': 'a replication login, which runs no SQL',
   'roles/change/primary-queries.ts': 'the service file of withPrimaryClient has them',
 };
 

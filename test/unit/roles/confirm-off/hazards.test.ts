@@ -7,7 +7,7 @@ import { buildRegionFile, questions, wordQuestion, type Answers } from '../../..
 import { regionFileSchema } from '../../../../region/file/schema.ts';
 import { formatHostMap } from '../../../../lib/pacemaker/fencing/host-map.ts';
 import { parseCibFacts } from '../../../../status/facts/cib-facts.ts';
-import { distinctMachinesCheck, safeOptionsCheck } from '../../../../status/judge/configuration/fence-devices.ts';
+import { findSharedMachines, findUnsafeFenceOptions } from '../../../../status/judge/configuration/cluster.ts';
 import { aSpec, aSurvey } from '../../bootstrap/pretend-hosts.ts';
 import { editCib, replaceDevices } from './region.ts';
 
@@ -27,8 +27,8 @@ const shared = (agent: string, options = {}, hosts: object = { db1: 'a', db2: 'b
 
 const [safe, sameMachine, unsafeOption] = [
   [],
-  ['FENCING_SHARED', 'FENCING_DISTINCT'],
-  ['FENCING_OPTION_WRONG', 'FENCING_OPTIONS'],
+  ['FENCING_SHARED', 'fencing_distinct'],
+  ['FENCING_OPTION_WRONG', 'fencing_options'],
 ];
 
 it.each<[string, object[], string[]]>([
@@ -67,7 +67,8 @@ it.each<[string, object[], string[]]>([
   const cib = parseCibFacts(editCib(replaceDevices(...resources)), 'postgresql');
   const found = [
     ...listFenceDeviceFindings(spec, [{ ...aSurvey, fenceAgents: {} }]).filter(({ code }) => code !== 'FENCING_SLOW'),
-    ...[distinctMachinesCheck, safeOptionsCheck].filter((check) => check.judge({ cib }).verdict === 'broken'),
+    ...findSharedMachines(cib).map(() => ({ code: 'fencing_distinct' })),
+    ...findUnsafeFenceOptions(cib).map(() => ({ code: 'fencing_options' })),
   ];
   expect([...new Set(found.map(({ code }) => code))]).toEqual(codes);
 });

@@ -1,7 +1,7 @@
 // Results of drills, as data.
 import type { DrillMeasurements, DrillResult } from '../../../../verify/drills/result.ts';
 import type { RegionVerificationResult } from '../../../../verify/region/verify.ts';
-import { judgeStaticChecks } from '../../../../verify/static/checks.ts';
+import { judgeInspection } from '../../../../status/judge/inspection-judgement.ts';
 import { facts } from '../pretend-nodes.ts';
 
 const beganMs = 1_795_617_060_000;
@@ -68,7 +68,7 @@ export function someFindings(changes: Partial<RegionVerificationResult> = {}): R
   const of = facts();
   return {
     subject: 'region',
-    checks: judgeStaticChecks(of),
+    verdicts: judgeInspection(of),
     drills: [crash, refused],
     refused: undefined,
     changed: [],

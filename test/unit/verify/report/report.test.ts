@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { judgeStaticChecks } from '../../../../verify/static/checks.ts';
+import { judgeInspection } from '../../../../status/judge/inspection-judgement.ts';
 import type { DrillMeasurements } from '../../../../verify/drills/result.ts';
 import { parseXmlDocument } from '../../../../lib/pacemaker/cib/xml-parser.ts';
 import { formatHtmlReport, createRegionPage } from '../../../../verify/report/html.ts';
@@ -28,11 +28,11 @@ describe('the verdict', () => {
       says: 'failed: drills: fence, power',
     });
     expect(judgeVerification(someFindings({ changed: ['new: lock'] })).says).toContain('the region has changed');
-    const checks = judgeStaticChecks(facts({}, recorded.replace('value="db1 db2"', 'value="db1"')));
-    const unhealthy = someFindings({ checks, drills: [], refused: 'the region is not healthy', changed: undefined });
+    const verdicts = judgeInspection(facts({}, recorded.replace('value="db1 db2"', 'value="db1"')));
+    const unhealthy = someFindings({ verdicts, drills: [], refused: 'the region is not healthy', changed: undefined });
     expect(judgeVerification(unhealthy)).toEqual({
       code: 1,
-      says: 'failed: checks: PARAMETERS_NODES; no drill was run',
+      says: 'failed: checks: CONFIGURATION_UNSAFE; no drill was run',
     });
   });
 
@@ -58,7 +58,7 @@ describe('the JUnit report', () => {
   const xml = formatJunitReport(someFindings({ drills: [crash, broken, refused, notPlayed], changed: ['new: lock'] }));
   it('is valid XML with a test case for each check and drill', () => {
     const [checks, drills] = parseXmlDocument(xml).children;
-    expect(checks?.attributes).toMatchObject({ failures: '0', tests: String(judgeStaticChecks(facts()).length) });
+    expect(checks?.attributes).toMatchObject({ failures: '0', tests: String(judgeInspection(facts()).length) });
     expect(drills?.attributes).toMatchObject({ tests: '5', failures: '3', skipped: '1' });
     expect(drills?.children.map(({ children }) => children[0]?.name)).toEqual([
       'system-out',
@@ -88,7 +88,7 @@ describe('the HTML report', () => {
         .replace('name="password_script" value="/etc/cfha/fencing-password"', 'name="password" value="hunter2"')
         .replace('value="passfile=/var', 'value="password=hunter3 passfile=/var'),
     );
-    const page = pageOf(someFindings({ facts: of, checks: judgeStaticChecks(of) }), 'dc1');
+    const page = pageOf(someFindings({ facts: of, verdicts: judgeInspection(of) }), 'dc1');
     expect(page).not.toMatch(/hunter[23]/);
   });
 });
