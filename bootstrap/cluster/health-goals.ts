@@ -66,7 +66,7 @@ export function buildRegionHealthyGoal(context: RegionContext): Goal {
         .map(({ name }) => name);
       return [
         ...findPrimaryProblems(context, facts, primary),
-        ...findStandbyProblems(context, facts, standbys),
+        ...[...findStandbyProblems(context, facts, standbys).values()].flat(),
         ...findReaderProblems(context.spec, facts),
       ];
     },
@@ -100,10 +100,9 @@ function describeNextStage(context: RegionContext, facts: Facts): string[] {
   if (findPrimaryProblems(context, facts, primary).length > 0)
     return [`the primary ${primary} is not ready for clients at ${getClientAddress(spec)} yet`];
   const standbys = listNodeNames(context).filter((name) => name !== primary);
-  const problems = findStandbyProblems(context, facts, standbys);
-  return standbys
-    .filter((name) => problems.some((problem) => problem.startsWith(`${name}: `)))
-    .map((name) => {
+  return [...findStandbyProblems(context, facts, standbys)]
+    .filter(([, problems]) => problems.length > 0)
+    .map(([name]) => {
       const streams = findAgentAttribute(spec, facts, name, 'dataStatus')?.startsWith('STREAMING') === true;
       const stage = streams ? 'not confirmed as an up-to-date standby yet' : `not streaming from ${primary} yet`;
       return `${name}: ${findAgentAttribute(spec, facts, name, 'obstacle') ?? stage}`;
@@ -164,27 +163,27 @@ const expectedAttributes = {
 } as const;
 
 /**
- * Checks that each standby's node attributes have the values that the replication mode requires. In synchronous mode
+ * Returns for each standby how its attributes differ from those that the replication mode requires. In synchronous mode
  * without `synchronous_standbys` only one standby is synchronous.
  */
-function findStandbyProblems({ spec }: RegionContext, facts: Facts, names: readonly string[]): string[] {
+function findStandbyProblems({ spec }: RegionContext, facts: Facts, names: readonly string[]): Map<string, string[]> {
   const { mode, synchronous_standbys } = spec.postgres.replication;
   const compare = (name: string, wanted: ExpectedAttributes): string[] => {
     const obstacle = findAgentAttribute(spec, facts, name, 'obstacle');
     const problems = compareAttributes(spec, facts, name, wanted);
     return obstacle === undefined ? problems : [...problems, `${name}: ${obstacle}`];
   };
-  if (mode === 'async') return names.flatMap((name) => compare(name, expectedAttributes.async));
-  // The primary leaves an unfit standby out of its quorum while enough others confirm.
-  const isLeftOut = (name: string): boolean =>
-    findAgentAttribute(spec, facts, name, 'unfit') !== undefined &&
-    compare(name, expectedAttributes.async).length === 0;
-  if (synchronous_standbys !== undefined)
-    return names.filter((name) => !isLeftOut(name)).flatMap((name) => compare(name, expectedAttributes.quorum));
   const synchronous = names.find((name) => compare(name, expectedAttributes.sync).length === 0) ?? names[0];
-  return names.flatMap((name) =>
-    compare(name, name === synchronous ? expectedAttributes.sync : expectedAttributes.async),
-  );
+  const listProblems = (name: string): string[] => {
+    const asAsynchronous = compare(name, expectedAttributes.async);
+    if (mode === 'async') return asAsynchronous;
+    if (synchronous_standbys === undefined)
+      return name === synchronous ? compare(name, expectedAttributes.sync) : asAsynchronous;
+    // The primary leaves an unfit standby out of its quorum while enough others confirm.
+    const isLeftOut = findAgentAttribute(spec, facts, name, 'unfit') !== undefined && asAsynchronous.length === 0;
+    return isLeftOut ? [] : compare(name, expectedAttributes.quorum);
+  };
+  return new Map(names.map((name) => [name, listProblems(name)]));
 }
 
 /** Returns each reader that does not follow as one, and each standby whose delay differs from the region file. */

@@ -1,5 +1,5 @@
 // Compares the roles of a primary with the region file. A stored password that matches stays as it is: a new verifier
-// has another salt, and a pooler that has copied the former one could no longer log in.
+// has another salt, and a pooler that has copied the former one could no longer log in. Pure.
 import { getOwn } from '../../lib/own-property.ts';
 import { healthRole, healthRoleSql } from '../../lib/postgres/server/health-role.ts';
 import { matchesMd5Verifier, matchesVerifier } from '../../lib/postgres/sql/password-verifier.ts';

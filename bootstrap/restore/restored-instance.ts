@@ -1,4 +1,4 @@
-// The commands that only `postgres.source.backup` has. source/goals/copies.ts puts them in order.
+// The commands that only `postgres.source.backup` has. source/goals/copies.ts puts them in order. Pure.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { buildGoalCall, parseCallAnswer } from '../../lib/host/node-calls/call.ts';
 import { reservedSettings } from '../../region/file/schema/settings.ts';

@@ -1,5 +1,5 @@
 // Classifies the settings that an administrator has written into PostgreSQL's configuration files, or with ALTER
-// SYSTEM. Such settings are called foreign, because they do not come from the region file.
+// SYSTEM. Such settings are called foreign, because they do not come from the region file. Pure.
 import { getOwn } from '../../lib/own-property.ts';
 import type { RegionContext } from '../context.ts';
 import type { SettingLine } from './facts.ts';

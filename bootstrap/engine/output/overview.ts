@@ -3,12 +3,12 @@ import type { Difference } from '../../../lib/changes/difference.ts';
 import type { Review } from '../applied/review.ts';
 import { predictPendingRestarts } from '../applied/settings.ts';
 import type { RegionContext } from '../../context.ts';
-import { settingsFilePath } from '../../../region/inventory/paths.ts';
 import type { Facts } from '../../look/facts.ts';
 import { describeLacks, type Goal } from '../goal.ts';
 import { isRegionBuilt } from '../../preflight/preflight.ts';
 import { describeRegion } from '../../../region/file/schema.ts';
 import type { BootstrapRunContext } from '../../request.ts';
+import type { WantedFile } from '../wanted-file.ts';
 import type { Overview } from './plan-text.ts';
 import { mergeNodeLines } from './short-text.ts';
 
@@ -30,19 +30,25 @@ export function buildOverview<F extends Facts>(
   const selectOpen = (all: readonly Goal<F>[]) => all.filter((goal) => goal.lacks(predicted).length > 0);
   const mayRestart = request.mayRestart || request.switchover === true;
   const effects = selectOpen([...goals, ...later]).flatMap((goal) => listEffects(goal, predicted, mayRestart));
-  // A joining node lacks almost everything, as does a region before its cutover. The values of the settings say more
-  // than the name of their file.
+  // A joining node lacks almost everything, as does a region before its cutover.
   const isListed = context.joining === undefined && context.move !== 'cutover';
-  const lacks = isListed ? goals.flatMap((goal) => describeLacks(goal, facts)) : [];
-  const isShown = (line: string): boolean =>
-    review.settings.length > 0 && line.endsWith(`${settingsFilePath(context.layout)} differs`);
+  // The values of the settings say more than the name of their file.
+  const rest = review.settings.length === 0 ? facts : assumeWritten(facts, context.settingsFile);
+  const lacks = isListed ? goals.flatMap((goal) => describeLacks(goal, rest)) : [];
   return {
     subject: describeRegion(context.spec),
     changes: review.changes,
-    differences: mergeNodeLines(lacks.filter((line) => !isShown(line))),
+    differences: mergeNodeLines(lacks),
     effects: mergeNodeLines([...review.changes.flatMap(listHarms), ...review.effects, ...effects]),
     goals: selectOpen(goals).map(({ id }) => id),
   };
+}
+
+function assumeWritten<F extends Facts>(facts: F, file: WantedFile): F {
+  const hosts = Object.entries(facts.hosts).map(
+    ([name, host]) => [name, { ...host, files: { ...host.files, [file.path]: file } }] as const,
+  );
+  return { ...facts, hosts: Object.fromEntries(hosts) };
 }
 
 /** The settings that need no restart, and still take something from the clients. */
