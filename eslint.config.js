@@ -298,6 +298,7 @@ export default tseslint.config(
       'meta/status/problems.ts',
       'region/messages.ts',
       'scripts/faults.ts',
+      'serve/metrics/declarations.ts',
       'test/harness/bootstrap/provocations.ts',
     ],
     rules: { 'max-lines': 'off' },

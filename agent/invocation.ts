@@ -145,7 +145,8 @@ function readUnpromotedNodes(env: Environment): string | undefined {
 }
 
 function readNotification(env: Environment): Notification | undefined {
-  const [type, operation] = [readMetaVariable(env, 'notify_type'), readMetaVariable(env, 'notify_operation')];
+  const type = readMetaVariable(env, 'notify_type');
+  const operation = readMetaVariable(env, 'notify_operation');
   if (!isOneOf(type, ['pre', 'post']) || !isOneOf(operation, ['start', 'stop', 'promote', 'demote'])) return undefined;
   return {
     type,

@@ -29,9 +29,8 @@ import {
 } from './preflight/findings/access.ts';
 import { listAgentSettingFindings } from './preflight/findings/agent.ts';
 import { listHostFindings, type SurveyResult } from './preflight/findings/hosts.ts';
-import { listSettingLineFindings } from './preflight/findings/settings/setting-lines.ts';
 import { listSettingTooLowFindings } from './preflight/findings/settings/setting-use.ts';
-import { listSettingFindings } from './preflight/findings/settings/settings.ts';
+import { listSettingFindings, listSettingLineFindings } from './preflight/findings/settings/settings.ts';
 import { listSizingFindings } from './preflight/findings/sizing.ts';
 import { surveyAndInstall } from './hosts/packages/installation.ts';
 import { selectServerVersion } from '../region/inventory/node-layout.ts';

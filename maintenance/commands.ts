@@ -151,7 +151,8 @@ function runTasks(job: Job, tasks: readonly Task[], round: Round): Promise<strin
 /** Runs one task and prints its result. Returns true if the task has succeeded. */
 async function runAndReportTask(job: Job, task: Task, governor: Governor): Promise<boolean> {
   job.progress(formatTask(task));
-  const [name, beganMs] = [cleanLine(formatTaskName(task)), monotonicMs()];
+  const name = cleanLine(formatTaskName(task));
+  const beganMs = monotonicMs();
   try {
     const freedBytes = await runTask(job, task, governor);
     const seconds = Math.round((monotonicMs() - beganMs) / 100) / 10;

@@ -75,7 +75,8 @@ export async function recordRebuiltIndexSize(data: string, index: Relation, { qu
     'select pg_relation_size(oid)::float8 as bytes, greatest(reltuples, 0) as rows from pg_class where oid = $1::regclass',
     [quoteRelation(index)],
   );
-  const [bytes, rows] = [readCount(requireRow(found), 'bytes'), readCount(requireRow(found), 'rows')];
+  const bytes = readCount(requireRow(found), 'bytes');
+  const rows = readCount(requireRow(found), 'rows');
   await queryServer(
     data,
     'update cfha_jobs.indexes set bytes_per_row = $3, rebuilding = null where database = $1 and name = $2',
@@ -105,7 +106,8 @@ export async function dropLeftoverIndexes(
     'select pg_terminate_backend(pid) from pg_stat_activity where application_name = $1 and usename = current_user',
     [taskApplicationName],
   );
-  const [dropped, failures] = [[] as string[], new Map<string, string>()];
+  const dropped: string[] = [];
+  const failures = new Map<string, string>();
   for (const { database, name, rebuilding, spared } of await listUnfinishedRebuilds(data))
     try {
       // The record of a closed database stays, because the database may be opened again.

@@ -9,16 +9,16 @@ import { readCount, readText, requireRow } from '../lib/postgres/client/row.ts';
 import type { Session } from '../lib/postgres/client/session.ts';
 import { lockTimeout, recordRebuiltIndexSize, recordRebuildStart, taskApplicationName } from './index-records.ts';
 import { addFreeSpace, listDemands } from './look/disk-space.ts';
-import { findLackOfRoom } from './rules/room.ts';
-import { findSearchPathRemedy } from './rules/search-path.ts';
-import { formatTaskSql, type Task } from './rules/tasks.ts';
+import { findLackOfRoom } from './rules/governor.ts';
+import { formatTaskSql, type Task, findSearchPathRemedy } from './rules/tasks.ts';
 
 /**
  * Returns why no task is allowed to run now, or undefined. `pid`: the backend of the running task; 0 if no task runs.
  */
 export type Governor = (pid: number) => Promise<string | undefined>;
 
-const [checkIntervalMs, progressIntervalMs] = [100, 30_000];
+const checkIntervalMs = 100;
+const progressIntervalMs = 30_000;
 
 /** The settings of a task's session: no parallel workers, and VACUUM is throttled like autovacuum. */
 const taskSessionSettings = {

@@ -34,7 +34,8 @@ const cibadminFile = '/usr/sbin/cibadmin';
 const newUserOptions = ['--system', '--user-group', '--no-create-home', '--home-dir=/', '--shell=/usr/sbin/nologin'];
 
 export async function proposeInstallation(options: InstallOptions, output: Output): Promise<Proposal> {
-  const [executable, exec] = [findOwnExecutable(), createSpawnExec()];
+  const executable = findOwnExecutable();
+  const exec = createSpawnExec();
   if (executable === undefined || getOwnIdentity().uid !== 0)
     return { refused: '--install needs root and the installed executable', todo: 'sudo cfha serve --install' };
   const lacksUser = options.user === '' && (await findUser(healthRole, exec)) === undefined;

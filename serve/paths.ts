@@ -145,7 +145,8 @@ export function buildBadRequestAnswer(status: number, says: string): HealthAnswe
 
 /** Returns the lag, or an error message. */
 function parseLag(text: string): { readonly lag: MaximumLag } | string {
-  const [bytes, ms] = [parseSize(text, 1), parseDuration(text)];
+  const bytes = parseSize(text, 1);
+  const ms = parseDuration(text);
   if (ms === undefined) return bytes === undefined ? invalidParameterText : { lag: { unit: 'bytes', atMost: bytes } };
   return bytes === undefined
     ? { lag: { unit: 'seconds', atMost: ms / 1000 } }

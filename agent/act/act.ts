@@ -1,5 +1,6 @@
 // Executes the steps that the rules have decided.
 import { setTimeout as sleep } from 'node:timers/promises';
+import { removeFuturePreparedFiles } from '../../lib/postgres/recovery/prepared-files.ts';
 import { attributes } from '../../meta/attributes.ts';
 import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
 import type { Argv, Result } from '../../lib/host/processes/exec.ts';
@@ -18,7 +19,6 @@ import { archiveFirstSegment, findStartFailure, promoteServer, startServer } fro
 import { executeRejoinJobStep } from './rejoin-job.ts';
 import { executeRejoinStep } from './rejoin.ts';
 import { endSessions, killOwnOrphans, executeSlotStep, runCheckpoint, resumeReplay, stopServer } from './server.ts';
-import { tidyPreparedFiles } from './recovery/prepared-files.ts';
 import { executeSlotFetch, executeSlotInstall, executeSlotMarking } from './recovery/slots.ts';
 import { executeSummarizerStep, pauseSummarizerBeforeStart } from './recovery/summarizer.ts';
 import { executeFetchStep } from './recovery/unsent-wal.ts';
@@ -28,6 +28,20 @@ import { timeLeftMs, type ActionContext } from '../context.ts';
 import { describeProgramExit, convertExitToOutcome, type StepOutcome, type NamedStep } from './outcome.ts';
 import type { Reason } from '../reasons.ts';
 import type { Step } from '../steps.ts';
+
+/**
+ * Lets a server that was rewound or cloned take its prepared transactions from the WAL. A failure does not fail the
+ * start.
+ */
+async function tidyPreparedFiles({ call, user, exec }: ActionContext): Promise<StepOutcome> {
+  const message = await removeFuturePreparedFiles({
+    pgctl: call.parameters.pgctl,
+    data: call.parameters.pgdata,
+    user,
+    exec,
+  });
+  return message === undefined ? {} : { remark: { code: 'STEP_FAILED', step: 'check pg_twophase', message } };
+}
 
 /** Executes one step of a decision, and returns whether the step has failed or has caused a warning. */
 export async function executeStep(step: Step, context: ActionContext, cache: ActionCache): Promise<StepOutcome> {

@@ -1,5 +1,6 @@
 // Takes a snapshot (a look): reads the facts about the server and the cluster from which the agent decides. This file
 // decides only which queries are needed, and their order.
+import { statfsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { listDirectory } from '../../lib/host/files/disk.ts';
@@ -20,6 +21,7 @@ import {
 } from '../../lib/postgres/server/queries.ts';
 import { query, type QueryResult, type ConnectionTarget } from '../../lib/postgres/client/session.ts';
 import type { SlotBundle } from '../../lib/postgres/slots/bundle.ts';
+import { readSummarizerFiles } from '../../lib/postgres/summarizer/pause.ts';
 import { findNewestWalTimeline } from '../../lib/postgres/wal/wal-files.ts';
 import { parameters as declared } from '../../meta/parameters.ts';
 import { addAddressFacts } from '../address/facts.ts';
@@ -30,8 +32,6 @@ import { addRejoinFacts, readRejoinFacts } from './rejoin-facts.ts';
 import { addConfiguredSettings } from './settings.ts';
 import { areIncludesLoaded } from './configuration/includes.ts';
 import { addRecoveryFacts, type RecoveryMemory } from './recovery/facts.ts';
-import { addSummarizerFiles } from './recovery/summarizer.ts';
-import { readWalDiskSpace } from './wal-disk-space.ts';
 import { addLocalWalFacts } from './local-wal.ts';
 import { queryPeerDataStatus, mergeWithCachedCib } from './peer-records.ts';
 import { catchUpTestMs, needsCatchUpTest } from '../rules/sync/catch-up.ts';
@@ -62,6 +62,18 @@ export type ActionCache = RecoveryMemory & {
    */
   lastStepMs: number;
 };
+
+/** Reads the free space of pg_wal if a standby has logical slots without a consumer, which can fill the disk. */
+function readWalDiskSpace({ call, user }: ActionContext, seen: Snapshot): Pick<Snapshot, 'walDisk'> {
+  const answer = getServerStatus(seen);
+  if (answer?.inRecovery !== true || answer.strayLogicalSlots.length === 0) return {};
+  try {
+    const { bavail, blocks, bsize } = asServiceUser(user, () => statfsSync(`${call.parameters.pgdata}/pg_wal`));
+    return { walDisk: { freeBytes: bavail * bsize, bytes: blocks * bsize } };
+  } catch {
+    return {}; // without a known size the agent drops no slot
+  }
+}
 
 /** Reads the server's files, its status and the CIB, as far as this action needs them. */
 export async function takeSnapshot(context: ActionContext, cache: ActionCache): Promise<Snapshot> {
@@ -131,6 +143,14 @@ export function calculateWaitDeadline(
   { lastStepMs }: Pick<ActionCache, 'lastStepMs'>,
 ): number {
   return maxWaitMs === undefined ? deadline : lastStepMs + maxWaitMs;
+}
+
+/** Adds to the snapshot of a monitor the files that decide whether the WAL summarizer may run. */
+function addSummarizerFiles(snapshot: Snapshot, { action, call, user }: ActionContext): Snapshot {
+  const isTended = action === 'monitor' && !call.probe && call.parameters.rep_mode !== 'none';
+  return isTended && getServerStatus(snapshot)?.summarizer !== undefined
+    ? { ...snapshot, summarizerFiles: readSummarizerFiles({ data: call.parameters.pgdata, user }) }
+    : snapshot;
 }
 
 /** Adds the facts that only some decisions need. The snapshot `first` determines which further facts are needed. */

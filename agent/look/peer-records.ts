@@ -48,7 +48,8 @@ export function mergeWithCachedCib(
  * writes, because transient attributes reach the CIB with a short delay.
  */
 function keepTransientAttributes(name: string, known: Cluster, now: Cluster): Cluster {
-  const [cached, current] = [getOwn(known.nodes, name), getOwn(now.nodes, name)];
+  const cached = getOwn(known.nodes, name);
+  const current = getOwn(now.nodes, name);
   if (cached === undefined || current === undefined) return now;
   const attributes = { ...current.attributes, reboot: cached.attributes.reboot };
   return { ...now, nodes: { ...now.nodes, [name]: { ...current, attributes } } };

@@ -108,7 +108,8 @@ function extractServerOptions(ctlOptions: string): string {
  */
 function createReaderWithPendingFiles(call: ActionContext['call']): ConfigReader['read'] {
   const { config, tmpdir, rep_mode: mode } = call.parameters;
-  const [recovery, names] = [`${tmpdir}/recovery.conf`, `${tmpdir}/rep_mode.conf`];
+  const recovery = `${tmpdir}/recovery.conf`;
+  const names = `${tmpdir}/rep_mode.conf`;
   return (file) => {
     if (file === recovery) return { text: formatRecoveryConf(call) };
     if (file === names && mode === 'sync') return { text: formatRepModeConf([]) };

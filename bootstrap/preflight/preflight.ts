@@ -7,18 +7,18 @@ import { findClusterFacts, type Facts, type HostFacts } from '../look/facts.ts';
 import { listTimeoutFindings } from './findings/agent.ts';
 import { listManualAccessNotes } from './findings/access.ts';
 import { listAdoptionFindings, listReplicationRoleNotes } from './findings/adoption.ts';
-import { listStorageAndMountFindings } from './findings/provision.ts';
 import {
   listClusterFindings,
   listHandBuiltClusterFindings,
   listOddNodesNotes,
   listResourceIdFindings,
   listWrongAgentFindings,
+  listReplacementFindings,
+  listNodeRoleFindings,
 } from './findings/cluster.ts';
-import { listReplacementFindings } from './findings/replacement.ts';
 import { listSbdFindings } from './findings/fencing/sbd.ts';
 import { listApplicationNotes, listDatabaseFindings } from './findings/databases.ts';
-import { listDataFindings, listSpaceFindings } from './findings/data.ts';
+import { listDataFindings, listSpaceFindings, listStorageAndMountFindings } from './findings/data.ts';
 import { listNameAndAddressFindings, listPortFindings, listProbeFindings } from './findings/network.ts';
 import { isRegionCluster } from '../cluster/goals.ts';
 import { hasPostgresResource } from '../cluster/cib/desired-configuration.ts';
@@ -28,10 +28,12 @@ import type { Message } from '../../region/messages.ts';
 import { selectStartersForData } from '../../node/facts/starters.ts';
 import { findSourceLocation } from '../../region/file/schema.ts';
 import { findPackaging } from '../../lib/postgres/packagings.ts';
-import { listAutomaticInstallations, listAutomaticRestarts } from '../../node/facts/automatic-updates.ts';
-import type { AutomaticUpdates } from '../../node/facts/automatic-updates.ts';
+import {
+  listAutomaticInstallations,
+  listAutomaticRestarts,
+  type AutomaticUpdates,
+} from '../../node/facts/automatic-updates.ts';
 import { listFormerAddressFindings } from '../nodes/former-address.ts';
-import { listNodeRoleFindings } from './node-roles.ts';
 
 export type PreflightInput = {
   readonly facts: Facts;

@@ -46,7 +46,8 @@ async function waitForInitialCopies(file: FeedFile, facts: FeedFacts, io: Comman
   return withSession(buildGlobalLogin(file), async (session) => {
     const start = { progress: await readProgress(session, facts), at: monotonicMs() };
     const check = createCopyCheck(file);
-    let [changed, reported] = [start, start];
+    let changed = start;
+    let reported = start;
     for (;;) {
       const now = { progress: await readProgress(session, facts), at: monotonicMs() };
       if (formatProgressKey(now.progress) !== formatProgressKey(changed.progress)) changed = now;

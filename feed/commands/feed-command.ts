@@ -1,10 +1,9 @@
 // Helpers for all `cfha feed` commands: read the feed file, select regions, and run the steps of a plan.
 import type { Output, Terminal } from '../../lib/host/terminal.ts';
 import { formatProblem } from '../../lib/config-file/yaml-file.ts';
-import { buildGlobalLogin, buildRegionLogin, type FeedFacts } from '../look/feed-facts.ts';
+import { buildGlobalLogin, buildRegionLogin, type FeedFacts, findUnknownServer } from '../look/feed-facts.ts';
 import type { Login } from '../look/connections.ts';
 import { readFeedFile, type FeedFile } from '../file/feed-file.ts';
-import { findUnknownServer } from '../look/versions.ts';
 import { findSetupDifferences } from '../rules/desired/differences.ts';
 import type { Step } from '../rules/steps/init-steps.ts';
 import { performChange, type ChangeOptions, type Proposal } from '../../lib/command/change.ts';

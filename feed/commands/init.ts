@@ -13,7 +13,7 @@ import {
   type Finding,
 } from '../rules/findings/finding.ts';
 import { findSharedPublicationError } from '../rules/findings/setup.ts';
-import { findRenamedTables } from '../rules/findings/unknown-names.ts';
+import { findRenamedTables } from '../rules/findings/tables.ts';
 import { planFeedSetup, planTimelineComment, type Step } from '../rules/steps/init-steps.ts';
 import { planTableChanges } from '../rules/steps/table-changes.ts';
 import { formatFeedStatus } from '../rules/stream-text.ts';

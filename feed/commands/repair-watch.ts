@@ -2,19 +2,58 @@
 // slot. Before PostgreSQL 17, standbys have no copy of a logical slot by default. The command may run on several hosts,
 // of which one repairs at a time.
 import { resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { performChange } from '../../lib/command/change.ts';
 import { createReporter } from '../../lib/command/plan.ts';
+import { monotonicMs } from '../../lib/host/clock.ts';
+import { replaceFile } from '../../lib/host/files/disk.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { formatErrorMessage } from '../../lib/host/system-error.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
-import { feedHeartbeatMs } from '../../meta/feed/service.ts';
+import { feedHeartbeatMs, type FeedServiceState } from '../../meta/feed/service.ts';
+import type { FeedFile } from '../file/feed-file.ts';
+import { withSession } from '../look/connections.ts';
+import { buildGlobalLogin } from '../look/feed-facts.ts';
 import { createRepairAttempt, type AttemptOutcome } from '../service/attempt.ts';
-import { announceService, createStateWriter } from '../service/heartbeat.ts';
+import { announceRegions } from '../service/locks.ts';
 import { openFeedFile } from './feed-command.ts';
 import { describeRepair } from './repair.ts';
 import type { VerifyOptions } from './verify.ts';
 import { repeatWork } from './watch.ts';
 
 export type RepairWatchOptions = VerifyOptions & { readonly stateFile?: string | undefined };
+
+/** By region: why the last check or repair has failed. */
+type RegionProblems = ReadonlyMap<number, string>;
+
+/**
+ * Returns a function that writes the state file. That function throws `OperationalError` if the file cannot be written.
+ */
+function createStateWriter(path: string, problems: RegionProblems): () => Promise<number> {
+  const startedMs = monotonicMs();
+  return () => {
+    const state: FeedServiceState = { startedMs, writtenMs: monotonicMs(), problems: [...problems.values()] };
+    try {
+      replaceFile(path, `${JSON.stringify(state)}\n`, { uid: -1, gid: -1, mode: 0o600 });
+    } catch (error) {
+      throw new OperationalError(`--state-file ${path} cannot be written: ${formatErrorMessage(error)}`);
+    }
+    return Promise.resolve(0);
+  };
+}
+
+/**
+ * Shows `cfha feed status` in the global database that the service works. Keeps announcing the regions without a
+ * problem. Throws `OperationalError` when the session fails.
+ */
+function announceService(file: FeedFile, problems: RegionProblems): Promise<never> {
+  return withSession(buildGlobalLogin(file), async (session) => {
+    for (; ; await sleep(feedHeartbeatMs)) {
+      const served = file.spec.regions.flatMap(({ number }) => (problems.has(number) ? [] : number));
+      await announceRegions(session, served);
+    }
+  });
+}
 
 /**
  * Runs until a signal ends the process. If the signal interrupts a repair, the next start of the command continues that

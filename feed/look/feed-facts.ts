@@ -5,6 +5,7 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { formatConninfo } from '../../lib/postgres/client/conninfo.ts';
 import { createVerifier } from '../../lib/postgres/sql/password-verifier.ts';
+import { findVersionRefusal } from '../../lib/postgres/versions.ts';
 import { getRowFilters, getSubscriptionName, type FeedFile } from '../file/feed-file.ts';
 import type { RegionSpec } from '../file/schema.ts';
 import { failoverDetectionOptions } from '../rules/desired/connection.ts';
@@ -205,4 +206,20 @@ async function tryWantedLogin(
   if (region === undefined || !mayTry) return undefined;
   const { present } = await readConninfos(session, { file, region }, global);
   return tryLogin(session, { conninfo: `${present} ${options}`, publication: setup.wanted.name });
+}
+
+async function askServer(login: Login): Promise<string | undefined> {
+  const [row] = await withSession(login, (session) => session.query('show server_version_num'));
+  const refusal = findVersionRefusal(Math.floor(Number(row?.['server_version_num']) / 10_000));
+  return refusal && `${login.label}: ${refusal}`;
+}
+
+/**
+ * Applies the rule for later versions of PostgreSQL to the servers of a feed file. A server that does not answer is
+ * left to the command, which may not need it, and otherwise reports the error.
+ */
+export async function findUnknownServer(file: FeedFile): Promise<string | undefined> {
+  const logins = [buildGlobalLogin(file), ...file.spec.regions.map((region) => buildRegionLogin(file, region))];
+  const answers = await Promise.allSettled(logins.map(askServer));
+  return answers.map((one) => (one.status === 'fulfilled' ? one.value : undefined)).find(Boolean);
 }

@@ -7,12 +7,12 @@ import type { Session } from '../../lib/postgres/client/session.ts';
 import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
 import { disableStatementLoggingSql } from '../../lib/postgres/sql/secret-statements.ts';
 import { recordOf } from '../../lib/record-schema.ts';
+import { migrationsTable } from '../rules/desired/manageiq.ts';
 import { formatTableWithoutChildren } from '../rules/publication.ts';
 import type { GlobalFacts, Table } from '../rules/facts.ts';
 import { manageIqOwnerSchema, manageIqOwnerSql } from './desired/catalog.ts';
 import { optional, parseFactsRow, tableFactsSchema, tablesSql, tableNameSql } from './table-facts.ts';
 import { feedRecordSchema, feedRecordSql, timelineSql } from './continuity-facts.ts';
-import { collidingIndexesSql } from './rows/unique-indexes.ts';
 
 /**
  * Selects the subscriptions of this database, without their connection strings. `subfailover` exists from PostgreSQL 17
@@ -36,6 +36,25 @@ const standbyModeSql = `case when exists (select from pg_stat_replication where 
  when exists (select from pg_get_replication_slots() where slot_type = 'physical') or exists (select from pg_stat_get_wal_senders() w
   where state = 'streaming' and pid not in (select active_pid from pg_get_replication_slots() where active_pid is not null)) then 'asynchronous'
  else 'none' end`;
+
+/**
+ * The condition that the column `a` has other values in each region: it is an ID, refers to one, or is random. ManageIQ
+ * declares no foreign keys and stores its GUIDs as text, so there the column's name decides.
+ */
+const isRegionalSql = `a.attname = 'id' and a.atttypid in ('int4'::regtype, 'int8'::regtype) or a.atttypid = 'uuid'::regtype
+ or a.atttypid = 'int8'::regtype and exists (select from pg_constraint f join pg_attribute target on target.attrelid = f.confrelid
+  where f.conrelid = c.oid and f.conkey = array[a.attnum] and f.confkey = array[target.attnum] and target.attname = 'id')
+ or to_regclass('public.${migrationsTable}') is not null
+  and (a.attname in ('guid', 'url_secret') or a.attname ~ '_id$' and a.atttypid = 'int8'::regtype)`;
+
+/**
+ * Selects the unique indexes in which the rows of two regions may collide. A JSON object with the names of the indexes,
+ * by table.
+ */
+const collidingIndexesSql = `(select coalesce(json_object_agg(name, indexes), '{}') from (
+ select c.relname as name, json_agg(x.relname) as indexes from pg_index i join pg_class c on c.oid = i.indrelid join pg_class x on x.oid = i.indexrelid
+ where c.relnamespace = 'public'::regnamespace and i.indisunique and not exists (select from pg_attribute a
+  where a.attrelid = c.oid and a.attnum = any (i.indkey[0:i.indnkeyatts - 1]) and (${isRegionalSql})) group by c.relname) u)`;
 
 const globalFactsSql = `select json_build_object(
  'version', current_setting('server_version_num')::int, 'inRecovery', pg_is_in_recovery(), 'timeline', ${timelineSql},

@@ -7,10 +7,13 @@ import { getSubscriptionName, type FeedFile } from '../file/feed-file.ts';
 import type { RegionSpec } from '../file/schema.ts';
 import { findSetupDifferences } from '../rules/desired/differences.ts';
 import type { Subscription } from '../rules/facts.ts';
+import { lackOfWorkers, type StopCause } from '../rules/states/stop-cause.ts';
 import type { PublisherFacts, StreamFacts, SubscriberFacts } from '../rules/stream.ts';
 import { withSession } from './connections.ts';
 import { readFeedSetup, type SetupSources } from './desired/setup.ts';
 import { buildGlobalLogin, buildRegionLogin, readConninfos } from './feed-facts.ts';
+import { findCopyFailure } from './states/copy-failure.ts';
+import { findCommonCause, findLoggedConflict, readFreeWorkers, type StoppedFeed } from './stop-cause.ts';
 import { optional, parseFactsRow, tableNameSql } from './table-facts.ts';
 import {
   isSlotOnStandbysSql,
@@ -21,7 +24,6 @@ import {
   feedRecordSql,
   timelineSql,
 } from './continuity-facts.ts';
-import { findFailures } from './states/failures.ts';
 import { upgradeSetting } from '../../meta/feed/marks.ts';
 import { parseConnectionTarget } from '../rules/region-identity.ts';
 import type { StandbyFacts } from '../rules/states/failover-readiness.ts';
@@ -190,6 +192,43 @@ async function readStreamsInSession(file: FeedFile, session: Session): Promise<r
   const streams: StreamFacts[] = [];
   for (const region of file.spec.regions) streams.push(await readStream(session, { file, region }, version));
   return streams;
+}
+
+/** `version`: that of the global server. */
+type ProbedFeed = StoppedFeed & Readonly<{ subscriber: SubscriberFacts; version: number }>;
+
+type Failures = Pick<SubscriberFacts, 'failure' | 'copyFailure'>;
+
+/** Runs the probes that can explain the state of a subscription. */
+async function findFailures(global: Session, feed: ProbedFeed, publisher: StreamFacts['publisher']): Promise<Failures> {
+  const { isEnabled, hasWorker } = feed.subscriber;
+  if ('readError' in publisher || publisher.slot === undefined) return { failure: undefined };
+  // A running worker does not prove that changes arrive, because PostgreSQL restarts a failed worker repeatedly.
+  const failure = await findRejectedChange(global, feed);
+  if (failure !== undefined || !isEnabled) return { failure };
+  if (hasWorker && publisher.slot.isActive)
+    return { failure, copyFailure: await findCopyFailure(global, feed, feed.version) };
+  return { failure: await findStopCause(global, feed, publisher) };
+}
+
+async function findRejectedChange(global: Session, feed: ProbedFeed): Promise<StopCause | undefined> {
+  const conflict = feed.subscriber.errors === 0 ? undefined : await findLoggedConflict(global, feed.subscription);
+  return conflict && ((await findCommonCause(global, feed)) ?? conflict);
+}
+
+async function findStopCause(
+  global: Session,
+  feed: ProbedFeed,
+  { differences }: PublisherFacts,
+): Promise<StopCause | undefined> {
+  const { hasWorker, errors } = feed.subscriber;
+  const common = await findCommonCause(global, feed);
+  if (common !== undefined) return common;
+  const difference = differences.find(({ kind, isFatal }) => kind === 'publication' && isFatal);
+  if (difference !== undefined) return { state: 'schema', reason: difference.text, remedy: 'publication' };
+  if (!hasWorker && !(await readFreeWorkers(global)).canApply) return lackOfWorkers;
+  const reason = 'the global server receives no changes, although its login works and the tables match';
+  return errors === 0 ? undefined : { state: 'stopped', reason, remedy: 'unlogged error' };
 }
 
 async function readStream(

@@ -35,7 +35,8 @@ ${sections.join('')}${formatSamplesElement(samples)}
 type Scales = { readonly x: (atMs: number) => number; readonly y: (bytes: number) => number };
 
 function formatChart(samples: readonly BacklogSample[]): string {
-  const [fromMs, untilMs] = [samples[0]?.atMs ?? 0, samples.at(-1)?.atMs ?? 0];
+  const fromMs = samples[0]?.atMs ?? 0;
+  const untilMs = samples.at(-1)?.atMs ?? 0;
   // The axis is logarithmic: a backlog of kilobytes and one of gigabytes must both be visible.
   const units = Math.ceil(Math.log2(Math.max(megabyte, ...samples.map(({ bytes = 0 }) => bytes))) / 10);
   const scales: Scales = {

@@ -4,9 +4,13 @@ import { supportedVersions } from '../../lib/postgres/versions.ts';
 import { describeForeignSlot } from './continuity.ts';
 import { findPublication } from './desired/setup.ts';
 import { findSubscription, type GlobalFacts, type RegionFacts, type Subscription } from './facts.ts';
-import { findMigrationObstacles, findOwnerProblem } from './findings/manageiq.ts';
-import { findUnknownTables } from './findings/unknown-names.ts';
-import { findSetupErrors, findSetupWarnings, findStrayEntries } from './findings/setup.ts';
+import {
+  findSetupErrors,
+  findSetupWarnings,
+  findStrayEntries,
+  findMigrationObstacles,
+  findOwnerProblem,
+} from './findings/setup.ts';
 import { publishWithoutTruncateOption } from './publication.ts';
 import {
   type Finding,
@@ -16,7 +20,7 @@ import {
   formatNames,
   createFindingConverter,
 } from './findings/finding.ts';
-import { collectTableProblems } from './findings/tables.ts';
+import { collectTableProblems, findUnknownTables } from './findings/tables.ts';
 
 /** Each subscription keeps a worker and an origin. Without one more of each, the copy of a table never starts. */
 function findWorkerShortage({ maxWorkers, maxOrigins }: GlobalFacts, regions: number): readonly FeedProblem[] {

@@ -256,7 +256,8 @@ function judgeStoppedFeed(region: number, subscriber: SubscriberFacts, { slot }:
 
 /** With `disable_on_error`, a feed that is only resumed pauses again at the same change. */
 function judgePause(region: number, failure: StopCause | undefined): Verdict {
-  const [reason, todo] = ['the subscription is disabled', `cfha feed resume --region ${region}`];
+  const reason = 'the subscription is disabled';
+  const todo = `cfha feed resume --region ${region}`;
   if (failure === undefined) return { state: 'paused', reason, todo };
   return {
     state: 'paused',

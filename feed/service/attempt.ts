@@ -49,7 +49,8 @@ export function createRepairAttempt(
   const attempt = async (global: Session): Promise<AttemptOutcome> => {
     const seen = (await isOwnStandby(file, global)) ? undefined : await findGap(file);
     if (seen === undefined) {
-      [setback, errors] = [undefined, 0];
+      setback = undefined;
+      errors = 0;
       return 'done';
     }
     if (setback?.holds(seen) === true) refuseRepair(seen.region, setback.reason);

@@ -1,4 +1,5 @@
 // Checks the answers of `cfha init`.
+import { listHazardFindings } from '../../bootstrap/preflight/findings/fencing/devices.ts';
 import { formatProblem, listSchemaProblems } from '../../lib/config-file/yaml-file.ts';
 import { findConsistencyProblems } from '../../region/file/consistency.ts';
 import { regionFileSchema } from '../../region/file/schema.ts';
@@ -7,7 +8,6 @@ import { addChoices, choices, usualChoices, usesS3, type Choices } from './choic
 import { findFenceAnswerProblems } from './fencing.ts';
 import { listFenceDevices } from '../../region/inventory/fence-devices.ts';
 import { formatMessage } from '../../region/messages.ts';
-import { listHazardFindings } from '../../bootstrap/preflight/findings/fencing/hazards.ts';
 
 /** No value is printed, because it may be a secret. */
 function findQuoteProblems(text: string): readonly string[] {

@@ -4,7 +4,7 @@ import { realpathSync, statfsSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { readCount, readList, readText, requireRow } from '../../lib/postgres/client/row.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
-import type { Demand, FileSystemSpace } from '../rules/room.ts';
+import type { Demand, FileSystemSpace } from '../rules/governor.ts';
 import type { Task } from '../rules/tasks.ts';
 
 // A sort writes to the tablespaces in temp_tablespaces, or else to the database's default tablespace, in which pg_class

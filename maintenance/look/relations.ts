@@ -71,7 +71,8 @@ export async function measureRelations(
 ): Promise<RelationFacts & { readonly unread: readonly UnreadDatabase[] }> {
   const findRebuiltBytesPerRow = await readRebuiltIndexSizes(data);
   const values = [formatTablePatterns(patterns)];
-  const [found, unread] = [[] as RelationFacts[], [] as UnreadDatabase[]];
+  const found: RelationFacts[] = [];
+  const unread: UnreadDatabase[] = [];
   for (const database of await listDatabases(data))
     await withSession({ data, database, settings: { lock_timeout: '1s' } }, async (session) => {
       const tables = tableFactsSchema.parse(await queryInBatches(session, tablesSql, values));

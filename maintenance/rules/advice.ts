@@ -61,7 +61,8 @@ export function listAdvice(
 }
 
 function createAgeAdvice({ kind, name, database, age }: AgedObject): Advice {
-  const [minutes, millions] = [`${Math.round(age / 60)} minutes`, `${Math.round(age / 1e6)} million transactions`];
+  const minutes = `${Math.round(age / 60)} minutes`;
+  const millions = `${Math.round(age / 1e6)} million transactions`;
   switch (kind) {
     case 'database':
       return {

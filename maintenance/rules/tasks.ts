@@ -1,4 +1,5 @@
 // Chooses the indexes to rebuild and the tables to vacuum, by their measured bloat.
+import { readSqlState } from '../../lib/postgres/client/failure.ts';
 import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
 import { formatSize } from '../../lib/units/size.ts';
 
@@ -96,7 +97,8 @@ export function planTasks({ tables, indexes }: RelationFacts, patterns: readonly
   const selectLimits = (table: string) => bloatLimits[matchesTablePatterns(table, patterns) ? 'listed' : 'other'];
   const vacuums = tables.flatMap((table) => planVacuum(table, selectLimits(table.name)));
   const rebuilds = indexes.flatMap(({ table, freshBytesPerRow, ...index }): Task[] => {
-    const [fresh, limit] = [Math.round(emptyIndexBytes + index.rows * freshBytesPerRow), selectLimits(table)];
+    const fresh = Math.round(emptyIndexBytes + index.rows * freshBytesPerRow);
+    const limit = selectLimits(table);
     const wastedBytes = index.bytes - fresh;
     return index.bytes >= limit.indexRatio * fresh && wastedBytes >= limit.wastedBytes
       ? [{ ...index, action: 'reindex', wastedBytes, why: `a new index would have ${formatSize(fresh)}` }]
@@ -118,3 +120,20 @@ export function formatTaskSql(task: Task): string {
 
 export const formatTaskName = ({ action, database, schema, name }: Task): string =>
   `${action} ${database}.${schema}.${name}`;
+
+/** undefined_function, undefined_table and undefined_object. */
+const unknownNameSqlStates: readonly unknown[] = ['42883', '42P01', '42704'];
+
+/**
+ * Returns the remedy if an index function has failed to find a name; undefined for any other error. Tasks run with an
+ * empty search_path, so that they call no object that another role has put in the way.
+ */
+export function findSearchPathRemedy(error: unknown): string | undefined {
+  if (!unknownNameSqlStates.includes(readSqlState(error))) return undefined;
+  const context = error instanceof Error && 'where' in error ? String(error.where) : '';
+  const [name] = /(?<=function )(".+?"(?= |$)|.+?\))/m.exec(context) ?? [];
+  return (
+    name &&
+    `Maintenance runs with an empty search_path, so name the schemas that the function needs: ALTER FUNCTION ${name} SET search_path = public, pg_temp`
+  );
+}

@@ -91,7 +91,8 @@ async function runScans(job: Job, isScheduled: boolean): Promise<ScanResult> {
     if (findCrash() === undefined)
       await run(`the indexes of ${cleanLine(database.name)}`, () => scanIndexes(job, database));
   results.push(recordCrash(job, findCrash(), results));
-  const [damage, failures] = [listDamage(), results.flatMap((result) => result.failures ?? [])];
+  const damage = listDamage();
+  const failures = results.flatMap((result) => result.failures ?? []);
   if (damage.length === 0) job.signal.throwIfAborted();
   if (damage.length === 0 && failures.length > 0) throw new OperationalError(`could not read ${failures.join('; ')}`);
   return {

@@ -56,7 +56,8 @@ export async function scanPageHeaders(job: Job, rateMb: number): Promise<ScanRes
     pace: createPacer(job, rateMb),
     walEnd: await queryWalEnd(data),
   };
-  const [damaged, failures] = [[] as string[], [] as string[]];
+  const damaged: string[] = [];
+  const failures: string[] = [];
   const roots = ['base', ...readStorage(data).tablespaces.map(({ oid }) => join('pg_tblspc', oid, version))];
   // A path that has vanished belonged to a relation or a database that was dropped.
   const tolerate = (path: string, error: unknown): [] => {
@@ -113,11 +114,15 @@ async function isStillImplausible(scan: HeaderScan, path: string, from: number):
   return page !== undefined && !hasPlausibleHeader(page, scan.walEnd);
 }
 
-const [paceIntervalMs, progressIntervalMs] = [20, 30_000];
+const paceIntervalMs = 20;
+const progressIntervalMs = 30_000;
 
 /** Returns a function to call after each read, which limits the rate, prints the progress, and throws after Ctrl-C. */
 function createPacer({ signal, progress }: Job, rateMb: number): HeaderScan['pace'] {
-  let [totalBytes, owedMs, pausedMs, printedMs] = [0, 0, monotonicMs(), monotonicMs()];
+  let totalBytes = 0;
+  let owedMs = 0;
+  let pausedMs = monotonicMs();
+  let printedMs = monotonicMs();
   return async (bytes) => {
     totalBytes += bytes;
     owedMs += (1000 * bytes) / (rateMb * 1024 ** 2);
@@ -125,7 +130,8 @@ function createPacer({ signal, progress }: Job, rateMb: number): HeaderScan['pac
     const spentMs = monotonicMs() - pausedMs;
     if (Math.max(owedMs, spentMs) < paceIntervalMs) return;
     await sleep(Math.max(0, owedMs - spentMs), undefined, { signal });
-    [owedMs, pausedMs] = [0, monotonicMs()];
+    owedMs = 0;
+    pausedMs = monotonicMs();
     if (pausedMs - printedMs < progressIntervalMs) return;
     printedMs = pausedMs;
     progress(`  ${formatSize(totalBytes)}`);

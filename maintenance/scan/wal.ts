@@ -24,7 +24,9 @@ async function findWalDamage(job: Job): Promise<readonly string[]> {
   const { data } = job.settings;
   const range = requireRow((await queryServer(data, recoveryWalRangeSql))[0]);
   const { timeline, systemIdentifier: systemId } = readServerStatus((await queryServer(data, serverStatusSql))[0]);
-  const [directory, segmentBytes, end] = [`${data}/pg_wal`, readCount(range, 'segment'), readLsn(range, 'end')];
+  const directory = `${data}/pg_wal`;
+  const segmentBytes = readCount(range, 'segment');
+  const end = readLsn(range, 'end');
   const ancestors = parseFollowedHistory(readText(`${directory}/${buildHistoryFileName(timeline)}`) ?? '');
   const runs = listSegmentRuns({ systemId, timeline, ancestors, end }, readLsn(range, 'start'), segmentBytes);
   // A standby may already receive WAL of a new timeline while it still replays the old timeline. The scan skips the new

@@ -1,6 +1,6 @@
 // Parses pg_hba.conf by PostgreSQL's rules. https://www.postgresql.org/docs/current/auth-pg-hba-conf.html
 import { cleanLine } from '../../lib/host/foreign-text.ts';
-import { parseNumericAddress } from './access-address.ts';
+import { findAddressFamily } from '../../lib/host/network/address.ts';
 import { quoteToken, splitEntries, splitFields, type Token } from './access-tokens.ts';
 
 /**
@@ -99,6 +99,20 @@ export function parseAccessRule(line: string): AccessRecord['rule'] {
 function readMethod(type: string, field: readonly Token[] | undefined): string {
   const method = readSingle(field);
   return type === 'local' && method === 'ident' ? 'peer' : method;
+}
+
+const ipv4Pattern = /^(0x[\da-f]+|\d+)(\.(0x[\da-f]+|\d+)){0,3}$/i;
+
+/**
+ * Returns an IP address in its usual form; undefined for any other text, such as a host name. PostgreSQL passes it to
+ * the C library, which knows short, octal and hexadecimal forms of IPv4: 10.1 is 10.0.0.1, so 10.1/16 is the network
+ * 10.0.0.0/16. inet_aton(3)
+ */
+function parseNumericAddress(text: string): string | undefined {
+  // The host of a URL has the same forms.
+  if (ipv4Pattern.test(text)) return URL.parse(`http://${text}`)?.hostname;
+  const withoutZone = text.replace(/%.*/s, '');
+  return findAddressFamily(withoutZone) === 'ipv6' ? withoutZone : undefined;
 }
 
 /**

@@ -19,14 +19,16 @@ const firstVersionWithContinuation = 14;
 export function splitEntries(text: string, version: number): Entry[] {
   const lines = text === '' ? [] : text.replace(/\n$/, '').split('\n');
   const entries: Entry[] = [];
-  let [first, joined] = [0, ''];
+  let first = 0;
+  let joined = '';
   for (const [index, line] of lines.entries()) {
     const content = line.replace(/(?<!\r)\r+$/, '');
     const continues = version >= firstVersionWithContinuation && content.endsWith('\\');
     joined += continues ? content.slice(0, -1) : content;
     if (continues && index < lines.length - 1) continue;
     entries.push({ line: first + 1, text: lines.slice(first, index + 1).join('\n'), joined });
-    [first, joined] = [index + 1, ''];
+    first = index + 1;
+    joined = '';
   }
   return entries;
 }

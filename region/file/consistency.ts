@@ -1,16 +1,20 @@
 // Checks that the keys of a region file are consistent. The checks run even if some keys are invalid, so that all
 // problems are reported at once.
-import type { Problem } from '../../lib/config-file/yaml-file.ts';
-import { findPlacementKeyProblems } from './consistency/placement.ts';
+import { type Problem, formatKeyPath, findValueAt } from '../../lib/config-file/yaml-file.ts';
+import { parseDurationIn } from '../../lib/units/duration.ts';
+import { findPlacementKeyProblems, findNodeRoleProblems } from './consistency/placement.ts';
 import { isSameAddress } from '../../lib/host/network/address.ts';
 import { externalTools } from '../../lib/jobs/external-tools.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { formatNodeSlotName, isSameNode } from '../../lib/pacemaker/node-name.ts';
-import { findAgentProblems } from './consistency/agent.ts';
 import { findAccessProblems } from './consistency/access.ts';
 import { findAddressProblems } from './consistency/addresses.ts';
-import { findFencingProblems, findPowerOnProblems, findSbdProblems } from './consistency/fencing.ts';
-import { findWatchdogProblems } from './consistency/watchdog.ts';
+import {
+  findFencingProblems,
+  findPowerOnProblems,
+  findSbdProblems,
+  findWatchdogProblems,
+} from './consistency/fencing.ts';
 import {
   omitTurnedOff,
   toList,
@@ -20,14 +24,66 @@ import {
   type UntypedMapping,
   type UnvalidatedNode,
 } from './consistency/untyped-values.ts';
-import { findBackupSourceProblems } from './consistency/backup-source.ts';
 import { findResourceIdProblems } from './consistency/resource-ids.ts';
 import { findRoleProblems } from './consistency/roles.ts';
-import { findSecretProblems } from './consistency/secrets.ts';
 import { findSettingProblems } from './consistency/settings.ts';
 import { hasTls, findTlsProblems } from './consistency/tls.ts';
-import { findRepositoryProblems } from './consistency/repository.ts';
-import { findNodeRoleProblems } from './consistency/node-roles.ts';
+import { findRepositoryProblems, findBackupSourceProblems } from './consistency/repository.ts';
+import { listPasswordKeyPaths } from './secret-paths.ts';
+
+/** Checks that each password has exactly one source. */
+function findSecretProblems(top: UntypedMapping): Problem[] {
+  return listPasswordKeyPaths(top).flatMap((path) => {
+    const secret = findValueAt(top, path);
+    const ways = ['file', 'env', 'command', 'prompt'].filter((way) => getOwn(toMapping(secret), way) !== undefined);
+    // A password that is missing or is not a mapping is skipped here, because the validation against `regionFileSchema`
+    // reports it.
+    if (typeof secret !== 'object' || secret === null || Array.isArray(secret) || ways.length === 1) return [];
+    return [
+      {
+        path: formatKeyPath(path),
+        given: ways.join(' and ') || 'none of them',
+        expected: 'one of file, env, command and prompt',
+      },
+    ];
+  });
+}
+
+/** Checks that no parameter of the agent is set twice, and that the monitor intervals differ. */
+function findAgentProblems(top: UntypedMapping): Problem[] {
+  const agent = toMapping(top['agent']);
+  const postgres = toMapping(top['postgres']);
+  const parameters = toMapping(agent['parameters']);
+  const former = toMapping(postgres['parameters']);
+  const places = [['agent.parameters', parameters] as const, ['postgres.parameters', former] as const];
+  return [
+    ...places
+      .filter(([, all]) => postgres['archive'] !== undefined && all['restore_command'] !== undefined)
+      .map(([path]) => ({
+        path: `${path}.restore_command`,
+        given: 'a command',
+        expected: 'nothing: postgres.archive determines it',
+      })),
+    ...Object.keys(former)
+      .filter((name) => Object.hasOwn(parameters, name))
+      .map((name) => ({
+        path: `postgres.parameters.${name}`,
+        given: 'the parameter a second time',
+        expected: 'this parameter only in agent.parameters',
+      })),
+    ...findIntervalProblems(toMapping(agent['intervals'])),
+  ];
+}
+
+/**
+ * Checks that the monitors of primary and standby have different intervals. Pacemaker runs only one of two monitors
+ * with the same interval.
+ */
+function findIntervalProblems({ primary = 3, standby = 4 }: UntypedMapping): Problem[] {
+  const [first, second] = [primary, standby].map((interval) => parseDurationIn('seconds', String(interval)));
+  if (first === undefined || first !== second) return [];
+  return [{ path: 'agent.intervals', given: `${String(primary)} for both`, expected: 'two different intervals' }];
+}
 
 /**
  * Returns all contradictions between keys of a region file. `file`: the parsed YAML, whose types are not checked yet.

@@ -2,13 +2,11 @@
 // Schema are generated from these declarations.
 import * as z from 'zod';
 import { declareSshKeys } from '../../lib/config-file/ssh-values.ts';
-import { preferredPrimaryKey, readersVipKey, warmStandbyKey } from './schema/placement.ts';
 import { duration } from '../../lib/config-file/unit-values.ts';
 import { defaultFailureTimeoutSeconds } from '../../meta/watcher.ts';
 import { acceptableCodes, differenceIdPattern, retiredAcceptableCodes, translateAcceptedCode } from '../messages.ts';
 import { isHostNameOrDomain } from './schema/access.ts';
 import { agentSchema } from './schema/agent.ts';
-import { feedServiceSchema } from './schema/feed.ts';
 import { fencingSchema } from './schema/fencing.ts';
 import {
   address,
@@ -33,13 +31,20 @@ import {
   registerExpectedValue,
   formatSuggestion,
 } from '../../lib/config-file/values.ts';
-import { nodeSchema } from './schema/node.ts';
 import { postgresSchema } from './schema/postgres.ts';
-import { resetConnectionsKey, resourcesSchema, storageTimeoutKey, walFetchTimeoutKey } from './schema/cluster.ts';
+import {
+  resetConnectionsKey,
+  resourcesSchema,
+  storageTimeoutKey,
+  walFetchTimeoutKey,
+  preferredPrimaryKey,
+  readersVipKey,
+  warmStandbyKey,
+  nodeSchema,
+} from './schema/cluster.ts';
 import { storageSchema, type MountKeys } from './schema/storage.ts';
 import { tlsSchema } from './schema/tls.ts';
-import { monitoringSchema } from './schema/monitoring.ts';
-import { poolersSchema } from './schema/poolers.ts';
+import { monitoringSchema, feedServiceSchema, poolersSchema } from './schema/monitoring.ts';
 import { maintenanceSchema, scanSchema } from '../../lib/jobs/settings.ts';
 import { regionBackupSchema } from './schema/repository.ts';
 import { declareTurnOffKey } from '../../lib/config-file/turn-off-key.ts';

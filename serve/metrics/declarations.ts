@@ -1,20 +1,42 @@
 // Declares the name, type, meaning and value of every metric of /metrics. The page docs/reference/metrics.md and the
 // dashboard are generated from this table. Label values stay the same across a failover, so no time series is
 // interrupted. Pure.
-import { selectSite } from '../../lib/pair/site-record.ts';
+import { selectSite, listRecordedProblems, type SiteSummary } from '../../lib/pair/site-record.ts';
 import { statusProblems } from '../../meta/status/problems.ts';
 import { programVersion } from '../../meta/program-version.ts';
 import { selectRegion } from '../../lib/pacemaker/status-record.ts';
-import { isWritable } from '../answer.ts';
+import { siteProblems } from '../../meta/status/site-problems.ts';
+import { isWritable, type HealthCheckResult } from '../answer.ts';
 import { isArchiveFailing } from '../../status/judge/servers/warnings.ts';
-import { conditionMetrics } from './condition-declarations.ts';
-import { createSample, listSamples, createRegionReader, createServerReader } from './samples.ts';
-import { createSummaryReader, type MetricDeclaration } from './samples.ts';
-import { nodeMetrics } from './node-declarations.ts';
-import { recoveryMetrics } from './recovery-declarations.ts';
-import { siteMetrics } from './site-declarations.ts';
+import {
+  createSample,
+  listSamples,
+  createRegionReader,
+  createServerReader,
+  createSummaryReader,
+  type MetricDeclaration,
+  createNodeReader,
+  findLastFailover,
+  selectStatus,
+} from './samples.ts';
 
 const problemCodes = Object.keys(statusProblems);
+
+function findLastFailoverMs(checkResult: HealthCheckResult): number {
+  const ofSite = selectSite(checkResult.siteRecord)?.events?.findLast(({ kind }) => kind === 'failover');
+  return ofSite?.atMs ?? Date.parse(findLastFailover(checkResult)?.at ?? '');
+}
+
+/**
+ * Returns a `read` function for a value of the status that cfha-site-status.service saves. The metric has no sample if
+ * that status is missing or outdated.
+ */
+const createSiteReader =
+  (read: (site: SiteSummary) => number | boolean | undefined): MetricDeclaration['read'] =>
+  ({ siteRecord }) => {
+    const site = selectSite(siteRecord);
+    return createSample(site && read(site));
+  };
 
 export const metrics = {
   cfha_info: {
@@ -248,7 +270,45 @@ export const metrics = {
     help: '1 if the last fencing has failed',
     read: createRegionReader(({ fencing }) => fencing.last?.failed),
   },
-  ...recoveryMetrics,
+  cfha_fence_proof_timestamp_seconds: {
+    type: 'gauge',
+    help: 'When this node last queried the fence devices for the power state of the other nodes, in seconds since 1970',
+    read: createRegionReader(({ fenceProof }) => fenceProof && fenceProof.atMs / 1000),
+  },
+  cfha_fence_proof_duration_seconds: {
+    type: 'gauge',
+    help: 'Duration of the slowest power state query in this node’s last test of the fence devices',
+    read: createRegionReader(({ fenceProof }) => fenceProof && fenceProof.longestMs / 1000),
+  },
+  cfha_failover_last_timestamp_seconds: {
+    type: 'gauge',
+    help: 'When the last failover in the logs of this node began, in seconds since 1970',
+    read: (checkResult) => createSample(findLastFailoverMs(checkResult) / 1000 || undefined),
+  },
+  cfha_discarded_commits: {
+    type: 'gauge',
+    help: 'Commits that a rejoin has discarded, until cfha confirm-loss; the label has their times and the place of their WAL',
+    label: 'loss',
+    read: (checkResult) =>
+      listSamples(selectStatus(checkResult)?.discarded ?? undefined, 'loss', (one) => [one.says, one.commits]),
+  },
+  cfha_failover_last_phase_seconds: {
+    type: 'gauge',
+    help: 'Duration of each phase of the last failover; the phase "fenced" is the time that fencing took',
+    label: 'phase',
+    read: (checkResult) =>
+      listSamples(findLastFailover(checkResult)?.phases, 'phase', (one) => [one.phase, one.took_ms / 1000]),
+  },
+  cfha_rejoin_progress_ratio: {
+    type: 'gauge',
+    help: 'Progress of a running rewind or clone, from 0 to 1',
+    label: 'node',
+    read: ({ record }) =>
+      listSamples(selectRegion(record)?.rejoins, 'node', (one) => [
+        one.node,
+        one.totalBytes && one.doneBytes / one.totalBytes,
+      ]),
+  },
   cfha_backup_success_timestamp_seconds: {
     type: 'gauge',
     help: 'Time of the last successful backup, checksum check or trial restore in the region',
@@ -289,14 +349,98 @@ export const metrics = {
     help: 'Number of PostgreSQL settings from the region file that another configuration file overrides on this node',
     read: createRegionReader(({ drift }) => drift),
   },
-  ...conditionMetrics,
-  ...nodeMetrics,
+  cfha_condition: {
+    type: 'gauge',
+    help: '1 if this condition of cfha status holds, and 0 if it is broken; no series while that is unknown',
+    label: 'condition',
+    read: ({ record, siteRecord }) =>
+      (selectRegion(record)?.conditions ?? selectSite(siteRecord)?.status?.conditions ?? [])
+        .filter(({ state }) => state !== 'unknown')
+        .map(({ name, state }) => ({ value: Number(state === 'holds'), labels: { condition: name } })),
+  },
+  cfha_node_problem: {
+    type: 'gauge',
+    help: 'Always 1, for each problem of cfha status that concerns one node; the labels are its code and that node',
+    label: 'code',
+    read: ({ record }) =>
+      [...Map.groupBy(selectRegion(record)?.problems ?? [], ({ code, node }) => [code, node].join()).values()].flatMap(
+        ([one]) => (one?.node == null ? [] : { value: 1, labels: { code: one.code, node: one.node } }),
+      ),
+  },
+  cfha_node_info: {
+    type: 'gauge',
+    help: 'Always 1; the label is the name of this node in its region',
+    label: 'node',
+    read: ({ record }) => listSamples([selectRegion(record)], 'node', (region) => [region?.node ?? null, 1]),
+  },
+  cfha_transaction_id_age: {
+    type: 'gauge',
+    help: 'Age of the oldest transaction ID that is not frozen; all writes stop shortly before 2147483648',
+    read: createServerReader(({ transactionAge }) => transactionAge),
+  },
+  cfha_node_online: {
+    type: 'gauge',
+    help: '1 if the node is online in the cluster',
+    label: 'node',
+    read: createNodeReader(({ online }) => online),
+  },
+  cfha_node_failures: {
+    type: 'gauge',
+    help: 'Fail count of PostgreSQL on the node; at 1000000, Pacemaker does not start PostgreSQL there',
+    label: 'node',
+    read: createNodeReader(({ failures }) => failures),
+  },
+  cfha_node_last_failure_timestamp_seconds: {
+    type: 'gauge',
+    help: 'When PostgreSQL last failed on the node, as the watcher has recorded, in seconds since 1970; 0 after a day without a failure',
+    label: 'node',
+    read: createNodeReader(({ last_failure: last }) => (last == null ? 0 : Date.parse(last.at) / 1000)),
+  },
   cfha_certificate_expiry_timestamp_seconds: {
     type: 'gauge',
     help: 'When the TLS certificate of this server expires, in seconds since 1970',
     read: createRegionReader(({ certificateExpiry }) => certificateExpiry),
   },
-  ...siteMetrics,
+  cfha_site_problem: {
+    type: 'gauge',
+    help: '1 if this site of a pair has found the problem with this code',
+    label: 'code',
+    read: ({ siteRecord }) => {
+      if (siteRecord === undefined) return [];
+      const found: readonly string[] = listRecordedProblems(siteRecord, '').map(({ code }) => code);
+      // If the saved status is missing or outdated, only SITE_STATUS_MISSING gets a sample. A 0 for the other codes
+      // would wrongly report those problems as absent.
+      const known = 'site' in siteRecord ? Object.keys(siteProblems) : found;
+      return listSamples(known, 'code', (code) => [code, found.includes(code)]);
+    },
+  },
+  cfha_site_lease_held: {
+    type: 'gauge',
+    help: '1 if this site holds the lease, which is the right to accept clients; no series without witnesses',
+    read: createSiteReader(({ voters }) => voters?.holdsLease),
+  },
+  cfha_site_epoch: {
+    type: 'gauge',
+    help: 'The last epoch in which this site was the primary; the epoch rises each time the other site takes over',
+    read: createSiteReader(({ epoch }) => epoch),
+  },
+  cfha_site_witness_epoch: {
+    type: 'gauge',
+    help: 'The highest epoch (see cfha_site_epoch) that a witness reports to this site; 0 if no witness answers',
+    read: createSiteReader(({ voters }) => voters?.epoch),
+  },
+  cfha_site_witness_answers: {
+    type: 'gauge',
+    help: '1 if the witness with this address answers this site',
+    label: 'witness',
+    read: ({ siteRecord }) =>
+      listSamples(selectSite(siteRecord)?.voters?.witnesses, 'witness', ({ address, answers }) => [address, answers]),
+  },
+  cfha_site_witnesses_needed: {
+    type: 'gauge',
+    help: 'Number of witnesses whose votes a site needs to become the primary',
+    read: createSiteReader(({ voters }) => voters?.needed),
+  },
 } as const satisfies Record<string, MetricDeclaration>;
 
 export type MetricName = keyof typeof metrics;

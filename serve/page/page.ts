@@ -82,7 +82,8 @@ function measureRecordAge({ record, siteRecord }: HealthCheckResult, { monotonic
 }
 
 function drawSections(summary: Summary, check: HealthCheckResult, nowMs: number): Content {
-  const [recorded, events] = [selectRegion(check.record) ?? selectSite(check.siteRecord), listRecordedEvents(check)];
+  const recorded = selectRegion(check.record) ?? selectSite(check.siteRecord);
+  const events = listRecordedEvents(check);
   return [
     e('div', { 'aria-live': 'polite' }, drawVerdict(summary)),
     drawAnswers(summary),

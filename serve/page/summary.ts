@@ -96,7 +96,8 @@ function explainMissingStatus(own: NodeStatus): Verdict {
 }
 
 function judgeSite(site: SiteSummary, own: NodeStatus): Verdict {
-  const [writable, warnings] = [judgeSiteWritability(site, own), listWarnings(own)];
+  const writable = judgeSiteWritability(site, own);
+  const warnings = listWarnings(own);
   const verdict = selectSiteHeadline(writable, site, warnings);
   const answers = [
     answer('Writable', writable),

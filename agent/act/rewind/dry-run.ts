@@ -136,7 +136,8 @@ async function fetchNeighbours(
 async function fetchSegment(name: string, segmentBytes: number, context: ActionContext): Promise<string | undefined> {
   const { user, call } = context;
   const { pgdata, restore_command: command } = call.parameters;
-  const [wal, part] = [join(pgdata, 'pg_wal'), 'pg_wal/RECOVERYXLOG'];
+  const wal = join(pgdata, 'pg_wal');
+  const part = 'pg_wal/RECOVERYXLOG';
   const obstacle = asServiceUser(user, () => {
     deleteFile(join(pgdata, part));
     return exists(join(wal, name)) ? 'pg_wal has it' : findLackOfRoom(wal, segmentBytes);

@@ -16,8 +16,10 @@ import { findUnarchivedWal, runRejoinScript } from '../../look/rejoin-facts.ts';
 import { makeTmpdir } from '../../records/tmpdir.ts';
 import { describeProgramExit, type StepOutcome } from '../outcome.ts';
 
-/** How long the agent archives before it leaves the rest to the unit, and the limit for one file. */
-const [patienceMs, fileLimitMs] = [20_000, 60_000];
+/** How long the agent archives before it leaves the rest to the unit. */
+const patienceMs = 20_000;
+/** The limit for one file. */
+const fileLimitMs = 60_000;
 
 const getQueue = ({ call }: ActionContext): string => join(call.parameters.tmpdir, 'unarchived');
 
@@ -114,7 +116,8 @@ async function startArchivingUnit(context: ActionContext): Promise<string> {
   asServiceUser(user, () => replaceFile(script, text, { ...user, mode: 0o600 }));
   const byHand = `Run: runuser --pty -u ${user.name} -- sh ${quoted(script)}`;
   if (!hasSystemd()) return byHand;
-  const [unit, timeoutMs] = [`cfpgsql-archive-${call.resource}`, Math.min(10_000, timeLeftMs(context) / 4)];
+  const unit = `cfpgsql-archive-${call.resource}`;
+  const timeoutMs = Math.min(10_000, timeLeftMs(context) / 4);
   if (isUnitActive(await exec({ argv: isUnitActiveArgv(unit), timeoutMs }))) return '';
   const properties = [`User=${user.name}`, 'Restart=on-failure', 'RestartSec=60'].map((one) => `--property=${one}`);
   const result = await exec({

@@ -34,7 +34,8 @@ export function listCertificateFindings(
   return spec.nodes.flatMap((node, i) => {
     const found = getOwn(certificates, node.name);
     if (node.tls === undefined || found === undefined) return [];
-    const [names, file] = [listCertificateNames(spec, node), node.tls.cert];
+    const names = listCertificateNames(spec, node);
+    const file = node.tls.cert;
     const comparesNamesOnly = layout.version < firstVersionWithIpMatching;
     return findCertificateProblems(found, { names, authorities, at, comparesNamesOnly }).map((because): Message => ({
       code: 'CERTIFICATE_UNUSABLE',

@@ -1,8 +1,12 @@
-// Findings about a Corosync cluster that already exists on the nodes.
+// Findings about a cluster that already exists on the nodes, and about the places of the nodes in it.
 import { isSameAddress } from '../../../lib/host/network/address.ts';
+import { getOwn } from '../../../lib/own-property.ts';
 import type { ConfiguredResource } from '../../../lib/pacemaker/cib/configuration.ts';
-import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
+import { siteTicket } from '../../../lib/pacemaker/cib/site-role.ts';
+import { isSameNode, findValueForNode } from '../../../lib/pacemaker/node-name.ts';
+import { attributes } from '../../../meta/attributes.ts';
 import { listSecondRingAddresses } from '../../../region/inventory/virtual-ips.ts';
+import { findPrimary } from '../../cluster/health-goals.ts';
 import type { RegionContext } from '../../context.ts';
 import {
   findClusterFacts,
@@ -116,4 +120,41 @@ export function listOddNodesNotes({ spec: { quorum, nodes } }: RegionContext): M
   return quorum?.algorithm === 'ffsplit' && nodes.length % 2 === 1
     ? [{ code: 'QUORUM_ODD_NODES', count: nodes.length }]
     : [];
+}
+
+/**
+ * Returns why the node of `--replace` cannot be replaced now. The lost node must have left the cluster, and another
+ * node must be the primary.
+ */
+export function listReplacementFindings(context: RegionContext, facts: Facts): Message[] {
+  const { replaced: host = '' } = context;
+  const found = getOwn(facts.hosts, host);
+  if (found === undefined || isReplacedAlready(context, found)) return [];
+  if (findValueForNode(findClusterFacts(facts)?.status.nodes, host)?.inMembership === true)
+    return [{ code: 'REPLACED_IS_MEMBER', host }];
+  return findPrimary(context, facts) === undefined ? [{ code: 'REPLACED_WITHOUT_PRIMARY', host }] : [];
+}
+
+const isReplacedAlready = (context: RegionContext, { data, corosync }: HostFacts): boolean =>
+  data.state === 'ours' && isRegionCluster(context, corosync);
+
+/** Returns why nodes cannot become readers now. */
+export function listNodeRoleFindings(context: RegionContext, facts: Facts, isBuilt: boolean): Message[] {
+  const readers = context.spec.nodes.filter(({ role }) => role === 'reader').map(({ name }) => name);
+  const cluster = findClusterFacts(facts);
+  const dataStatus = attributes.dataStatus.name(context.spec.cluster.resources.postgresql);
+  const isSite = cluster?.configuration.constraints.some(({ ticket }) => ticket === siteTicket) === true;
+  const isNew = !isBuilt && Object.values(facts.hosts).every(({ data }) => data.state !== 'ours');
+  return readers.flatMap((host): Message[] => {
+    const obstacles: readonly (readonly [holds: boolean, because: string])[] = [
+      [context.adoption !== undefined, 'the pgsql agent has no roles'],
+      [isSite, 'the region is a site of a pair'],
+      [isNew && host === context.layout.first.name, 'a new region starts with the data of its first node'],
+      [
+        getOwn(findValueForNode(cluster?.status.nodes, host)?.attributes.forever, dataStatus) === 'LATEST',
+        'it is the primary',
+      ],
+    ];
+    return obstacles.filter(([holds]) => holds).map(([, because]) => ({ code: 'READER_REFUSED', host, because }));
+  });
 }

@@ -1,13 +1,16 @@
-// Findings about the data directory: files that cfha did not create, too little space, an unsuitable file system.
+// Findings about the data directory and its storage: files that cfha did not create, too little space, an unsuitable
+// file system or device.
 import { getOwn } from '../../../lib/own-property.ts';
 import { formatSize, parseSize } from '../../../lib/units/size.ts';
 import type { RegionContext } from '../../context.ts';
 import type { DataFacts } from '../../database/facts.ts';
 import type { Facts, HostFacts } from '../../look/facts.ts';
 import type { NodeLayout } from '../../../region/inventory/node-layout.ts';
+import { listMounts } from '../../storage/mounts.ts';
+import { listWalVolumeFindings } from '../../storage/wal-volume/findings.ts';
 import type { DiskSpace } from '../measure/probe.ts';
 import type { Message } from '../../../region/messages.ts';
-import { type RegionSpec } from '../../../region/file/schema.ts';
+import type { RegionSpec } from '../../../region/file/schema.ts';
 
 type RegionDataFacts = Extract<DataFacts, { state: 'ours' }>;
 
@@ -127,4 +130,50 @@ export function listSpaceFindings(
       ? [{ code: 'SPACE_SHORT', host, at, free: formatSize(free), wanted: formatSize(wanted) } as const]
       : []),
   ];
+}
+
+/** Finds a device that is not blank, and a mount point that is in use. */
+export function listStorageAndMountFindings(
+  { spec, layout }: RegionContext,
+  host: string,
+  found: HostFacts,
+): Message[] {
+  return [
+    ...listStorageFindings(spec.storage?.device, host, found),
+    ...listWalVolumeFindings({ spec, layout }, host, found),
+    ...listMountFindings({ spec, layout }, host, found),
+    ...(found.deniedS3Port === undefined
+      ? []
+      : [{ code: 'SELINUX_DENIES_S3', host, type: found.deniedS3Port } as const]),
+  ];
+}
+
+function listStorageFindings(device: string | undefined, host: string, { storage, data }: HostFacts): Message[] {
+  if (device === undefined || storage === undefined) return [];
+  switch (storage.state) {
+    case 'absent':
+      return [{ code: 'STORAGE_ABSENT', host, device }];
+    case 'foreign':
+      return [{ code: 'STORAGE_NOT_BLANK', host, device, is: storage.is ?? '' }];
+    default: {
+      const elsewhere = !['absent', 'empty'].includes(data.state) && storage.mounted !== true;
+      return elsewhere ? [{ code: 'STORAGE_LATE', host, device }] : [];
+    }
+  }
+}
+
+/**
+ * Returns MOUNT_TAKEN if a mount point of the region has another file system, either mounted now or listed in
+ * /etc/fstab.
+ */
+function listMountFindings(
+  { spec, layout }: Pick<RegionContext, 'spec' | 'layout'>,
+  host: string,
+  { folders = {} }: HostFacts,
+): Message[] {
+  return listMounts(spec, layout, host).flatMap(({ at, from }): Message[] => {
+    const { fstab, from: mounted } = getOwn(folders, at) ?? {};
+    const other = [fstab, mounted].find((one) => one !== undefined && one !== from);
+    return other === undefined ? [] : [{ code: 'MOUNT_TAKEN', host, at, found: other, wanted: from }];
+  });
 }

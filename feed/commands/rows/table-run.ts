@@ -62,7 +62,8 @@ export async function surveyTable(run: TableRun, pair: TablePair, { find, isQuie
 }
 
 function reportRows({ feed, options, totals, io }: TableRun, survey: Survey, rows: readonly Difference[]): void {
-  const [region, table] = [feed.number, survey.pair.name];
+  const region = feed.number;
+  const table = survey.pair.name;
   const room = options.json ? rows.length : Math.max(maxPrintedRows - survey.differences, 0);
   for (const { label: id, kind } of rows.slice(0, room))
     io.report(

@@ -31,7 +31,8 @@ function isHalted({ subscriber }: StreamFacts): boolean {
  */
 export function createCatchUpCheck(file: FeedFile, region: number, io: WaitIo): (waitedMs: number) => Promise<void> {
   const regions = file.spec.regions.filter(({ number }) => number === region);
-  let [checkedMs, halts] = [-Infinity, 0];
+  let checkedMs = -Infinity;
+  let halts = 0;
   return async (waitedMs) => {
     if (io.stopping()) throw createStopError();
     if (waitedMs < checkIntervalMs / 2) halts = 0;
@@ -49,7 +50,8 @@ export function createCatchUpCheck(file: FeedFile, region: number, io: WaitIo): 
  * twice, with no table finished in between. Copies that advance without a new error are not checked.
  */
 export function createCopyCheck(file: FeedFile): (before: CopyProgress, now: CopyProgress) => Promise<void> {
-  let [failures, restarts] = [0, 0];
+  let failures = 0;
+  let restarts = 0;
   return async (before, now) => {
     restarts = countRestarts(restarts, before, now);
     if (now.copiedTables > before.copiedTables) failures = 0;

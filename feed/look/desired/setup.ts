@@ -30,7 +30,8 @@ export async function readFeedSetup(session: Session, sources: SetupSources): Pr
   const present = parseConninfoOrEmpty(conninfo.present);
   const reader = present['user'] ?? spec.login.user;
   const state = { ...(await readCatalogFacts(session, reader)), subscription };
-  const [excluded, filters] = [listExcludedTables(spec, region), getRowFilters(spec, region)];
+  const excluded = listExcludedTables(spec, region);
+  const filters = getRowFilters(spec, region);
   const { wanted, outerPartitions } = selectWanted({ publication: spec.publication, excluded, filters }, state);
   const publications: Publication[] = [];
   for (const one of state.publications) publications.push(await respellFilters(session, one, wanted));

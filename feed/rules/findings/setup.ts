@@ -1,6 +1,8 @@
-// Checks whether a region's publication and grants can be brought to the wanted state.
+// Checks whether a region's publication and grants can be brought to the wanted state, and are what ManageIQ's
+// migrations need (lib/extensions/ar_migration.rb).
 import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
 import { compareSelections, findSetupDifferences } from '../desired/differences.ts';
+import { migrationsTable, parseRegionOfSubscription } from '../desired/manageiq.ts';
 import {
   findPublication,
   isSubscribed,
@@ -10,7 +12,7 @@ import {
   namePresentPublication,
   type FeedSetup,
 } from '../desired/setup.ts';
-import { findSubscription, type GlobalFacts } from '../facts.ts';
+import { findSubscription, type GlobalFacts, type ManageIqOwner } from '../facts.ts';
 import { formatNames, unless, type FeedProblem, type InspectedRegion } from './finding.ts';
 
 const useOwner = 'in the feed file, set the region’s user to the owner of the database, its tables and the publication';
@@ -114,4 +116,38 @@ export function findSetupWarnings({ setup }: InspectedRegion): readonly FeedProb
   return findSetupDifferences(setup)
     .filter(({ isFatal }) => isFatal)
     .map(({ text }) => ['TABLES', text, 'nothing if the feed file is right: cfha feed init corrects the feed']);
+}
+
+/** Without a superuser ManageIQ turns its replication code off (lib/miq_pglogical/connection_handling.rb). */
+export function findOwnerProblem(owner: ManageIqOwner | undefined): readonly FeedProblem[] {
+  if (owner === undefined) return [];
+  return unless(
+    owner.isSuperuser,
+    'MIGRATIONS',
+    `ManageIQ's role ${owner.name} is not a superuser, so db:migrate does not keep regions and global database in step`,
+    `make ${owner.name} a superuser in all databases before the next upgrade of the application`,
+  );
+}
+
+/** Returns the reasons for which the global database's db:migrate would wait for a region for ever. */
+export function findMigrationObstacles(region: InspectedRegion, global: GlobalFacts): readonly FeedProblem[] {
+  if (global.manageIq === undefined) return [];
+  const { name, number, setup } = region;
+  const parsed = parseRegionOfSubscription(name);
+  const migrations = setup.wanted.tables.get(migrationsTable);
+  const rename = `, and in the global database: alter subscription "${name}" rename to region_${number}_subscription`;
+  return [
+    ...unless(
+      parsed === number,
+      'SUBSCRIPTION_NAME',
+      `ManageIQ takes the subscription ${name} for that of region ${parsed}: db:migrate waits for that region, and removing the subscription deletes that region's rows`,
+      `remove the key subscription from the feed file${setup.subscription === undefined ? `, or use a name such as region_${number}_b` : rename}`,
+    ),
+    ...unless(
+      migrations !== undefined && migrations.filter === undefined,
+      'MIGRATIONS',
+      `the feed leaves out rows of ${migrationsTable}, for which db:migrate waits in the global database`,
+      `remove ${migrationsTable} from exclude_tables and row_filters`,
+    ),
+  ];
 }

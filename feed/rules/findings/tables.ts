@@ -1,10 +1,12 @@
 // Checks whether the tables of a region can be fed into the global database.
+import { revealHiddenCharacters } from '../../../lib/host/files/saved-text.ts';
 import { getOwn } from '../../../lib/own-property.ts';
+import { compareSelections } from '../desired/differences.ts';
 import type { GlobalFacts, IdRange, Table } from '../facts.ts';
 import { findRegionOfId, idsPerRegion } from '../region-ids.ts';
 import { findSchemaDifferences } from '../schema-differences.ts';
 import { type InspectedRegion, type FeedProblem, unless, formatNames } from './finding.ts';
-import { isSubscribed } from '../desired/setup.ts';
+import { isSubscribed, findPublication } from '../desired/setup.ts';
 import { findOwnRows, findStatedRows } from '../rows/ownership.ts';
 
 type TableProblems = { readonly errors: readonly FeedProblem[]; readonly warnings: readonly FeedProblem[] };
@@ -128,4 +130,48 @@ function findUnmatchedKeys({ tables }: InspectedRegion, global: GlobalFacts): re
     `an UPDATE or DELETE can stop the feed, because the global table lacks the region’s key: ${formatTables(unmatched)}`,
     'give the global table the same primary key or replica identity',
   );
+}
+
+function listUnknownNames({ facts }: InspectedRegion, names: readonly string[]): readonly string[] {
+  return names
+    .filter((name) => !facts.tables.some((table) => table.name === name))
+    .map((name) => revealHiddenCharacters(name));
+}
+
+/**
+ * Finds names in the feed file that match no table. With such a name, the feed would send rows that an administrator
+ * wanted to leave out.
+ */
+export function findUnknownTables(region: InspectedRegion): readonly FeedProblem[] {
+  const { excludedByName, filters, claims, number } = region;
+  const stated = claims.find((claim) => claim.number === number)?.conditions;
+  const unknown = listUnknownNames(region, [...excludedByName, ...Object.keys({ ...filters, ...stated })]);
+  return unless(
+    unknown.length === 0,
+    'TABLES',
+    `these names in exclude_tables, row_filters or region_rows match no table: ${formatNames(unknown)}`,
+    'write each name in its exact case, without schema or SQL quotes',
+  );
+}
+
+/**
+ * Returns an error if an existing feed would lift the exclusion or the row filter of a table that may only have been
+ * renamed.
+ */
+export function findRenamedTables(region: InspectedRegion): readonly FeedProblem[] {
+  const { setup, excludedByName, filters } = region;
+  if (setup.subscription === undefined) return [];
+  const { added, refiltered } = compareSelections(findPublication(setup), setup.wanted);
+  const unfiltered = refiltered.filter((name) => setup.wanted.tables.get(name)?.filter === undefined);
+  const judge = (key: string, unknown: readonly string[], opened: readonly string[]): readonly FeedProblem[] =>
+    unless(
+      unknown.length === 0 || opened.length === 0,
+      'TABLES',
+      `init would send more rows of these tables, and one may be the new name of ${formatNames(unknown)}: ${formatNames(opened)}`,
+      `correct the names in ${key}; if no table was renamed, add --update-tables`,
+    );
+  return [
+    ...judge('exclude_tables', listUnknownNames(region, excludedByName), added),
+    ...judge('row_filters', listUnknownNames(region, Object.keys(filters)), unfiltered),
+  ];
 }

@@ -24,7 +24,8 @@ export function getSlotName({ name }: InspectedRegion, global: GlobalFacts): str
  */
 export function planSlotRemoval(region: InspectedRegion, global: GlobalFacts, conninfo: string): Step {
   const { name, number, facts, publication } = region;
-  const [temporary, slot] = [getTemporarySubscriptionName(region), getSlotName(region, global)];
+  const temporary = getTemporarySubscriptionName(region);
+  const slot = getSlotName(region, global);
   const record = { ...createFeedRecord(facts, global), timeline: 0, isCompared: false };
   const stop = [formatFeedCommentSql(name, record), `alter subscription ${quoteIdentifier(name)} disable`];
   const drop = [

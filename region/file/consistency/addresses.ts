@@ -118,7 +118,8 @@ const isPrefixLength = (value: unknown): value is number =>
   Number.isInteger(value) && Number(value) >= 8 && Number(value) <= 126;
 
 function isNetworkOrBroadcastAddress(address: string, network: string): boolean {
-  const [own, all] = [parseAddressRange(address), parseAddressRange(network)];
+  const own = parseAddressRange(address);
+  const all = parseAddressRange(network);
   return own?.first === all?.first || own?.last === all?.last;
 }
 
@@ -188,7 +189,8 @@ function listUnmetVirtualIpExpectations(
 
 function findRouteProblems(routes: readonly unknown[], path: string): Problem[] {
   return routes.map(toMapping).flatMap((route, i): Problem[] => {
-    const [to, via] = [parseAddressRange(toText(route['to']) ?? ''), findAddressFamily(toText(route['via']) ?? '')];
+    const to = parseAddressRange(toText(route['to']) ?? '');
+    const via = findAddressFamily(toText(route['via']) ?? '');
     if (to === undefined || via === undefined || to.family === via) return [];
     return [
       {

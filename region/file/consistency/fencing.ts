@@ -1,9 +1,12 @@
-// Checks that each node has a fence device, and that the devices name only nodes of the region. Within one device, each
-// node must have a different machine name.
+// Checks the key `fencing`: each node has a fence device, the devices name only nodes of the region, each with another
+// machine, and sbd and the watchdog are safe.
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { splitPlugs } from '../../../lib/pacemaker/fencing/device.ts';
+import { watchdogDeviceId } from '../../../lib/pacemaker/fencing/levels.ts';
 import { isSameNode, findValueForNode } from '../../../lib/pacemaker/node-name.ts';
+import { parseDurationIn } from '../../../lib/units/duration.ts';
+import { firstWatchdogLevel } from '../../inventory/watchdog-level.ts';
 import { toList, toMapping, toText, type UntypedMapping, type UnvalidatedNode } from './untyped-values.ts';
 
 const singleDeviceKeys = ['agent', 'options', 'password', 'hosts'];
@@ -143,3 +146,47 @@ function findMissingMachineProblems(path: string, hosts: unknown, names: readonl
     .filter((name) => findValueForNode(given, name) === undefined)
     .map((name) => buildFencingProblem(`${path}${name}`, 'nothing', `the machine of ${name} in the fence device`));
 }
+
+/**
+ * The nodes of a partition notice it up to a fifth of the token timeout apart. The quorum device must hear both within
+ * `sync_timeout`.
+ */
+const maxTokenMs = 30_000;
+
+/** Checks that `fencing.watchdog` is safe in this region. */
+export function findWatchdogProblems(top: UntypedMapping): Problem[] {
+  const fencing = toMapping(top['fencing']);
+  if (fencing['watchdog'] === undefined) return [];
+  return [...findVoteProblems(top), ...toList(fencing['devices']).map(toMapping).flatMap(findReservedDeviceProblems)];
+}
+
+function findVoteProblems({ nodes, quorum, cluster }: UntypedMapping): Problem[] {
+  if (quorum === undefined) {
+    const expected =
+      'a third node, or the key quorum: each of two nodes would assume that the other one has reset itself';
+    return toList(nodes).length > 2
+      ? []
+      : [{ path: 'fencing.watchdog', given: 'two nodes without a quorum device', expected }];
+  }
+  const token = parseDurationIn('milliseconds', String(toMapping(cluster)['token'])) ?? 0;
+  return [
+    ...(toMapping(quorum)['algorithm'] === 'lms' ? [buildProblem('quorum.algorithm', 'lms', 'ffsplit')] : []),
+    ...(token > maxTokenMs ? [buildProblem('cluster.token', token, `at most ${String(maxTokenMs)}`)] : []),
+  ];
+}
+
+function findReservedDeviceProblems({ name, level }: UntypedMapping, index: number): Problem[] {
+  const path = `fencing.devices[${String(index)}]`;
+  return [
+    ...(name === watchdogDeviceId ? [buildProblem(`${path}.name`, name, 'another name')] : []),
+    ...(Number(level) >= firstWatchdogLevel
+      ? [buildProblem(`${path}.level`, Number(level), `less than ${String(firstWatchdogLevel)}`)]
+      : []),
+  ];
+}
+
+const buildProblem = (path: string, given: string | number, expected: string): Problem => ({
+  path,
+  given: String(given),
+  expected: `${expected}, because of fencing.watchdog`,
+});

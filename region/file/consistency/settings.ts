@@ -40,7 +40,8 @@ const generalRules: Readonly<Record<string, SettingRule>> = {
  * accepted stay valid.
  */
 function buildSenderAndSlotRules(nodes: number): Readonly<Record<string, SettingRule>> {
-  const [senders, slots] = [Math.max(5, 2 * (nodes - 1)), nodes > 3 ? 2 * (nodes - 1) : 3];
+  const senders = Math.max(5, 2 * (nodes - 1));
+  const slots = nodes > 3 ? 2 * (nodes - 1) : 3;
   return {
     max_wal_senders: { fits: isAtLeast(senders), expected: `at least ${senders}: standbys and base backups need them` },
     max_replication_slots: { fits: isAtLeast(slots), expected: `at least ${slots}: standbys need them` },

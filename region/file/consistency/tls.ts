@@ -14,7 +14,8 @@ export function hasTls(top: UntypedMapping): boolean {
 /** Returns a problem if both `tls` and `nodes[].tls` are used, or if only some nodes have `tls`. */
 export function findTlsProblems(top: UntypedMapping): Problem[] {
   const all = listNodeCertificates(top);
-  const [has, lacks] = [all.findIndex((one) => one !== undefined), all.indexOf(undefined)];
+  const has = all.findIndex((one) => one !== undefined);
+  const lacks = all.indexOf(undefined);
   if (has < 0) return [];
   if (top['tls'] !== undefined)
     return [{ path: 'tls', given: `both this key and nodes[${String(has)}].tls`, expected: 'one of them' }];

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { expect, it } from '@jest/globals';
-import { findUnknownServer } from '../../../feed/look/versions.ts';
+import { findUnknownServer } from '../../../feed/look/feed-facts.ts';
 import { supportedVersions } from '../../../lib/postgres/versions.ts';
 import { int16, int32, message, ready, text, welcome } from '../../harness/postgres/wire.ts';
 

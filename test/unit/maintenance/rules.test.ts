@@ -1,8 +1,7 @@
 import { expect, it } from '@jest/globals';
 import { maintenanceSchema } from '../../../lib/jobs/settings.ts';
 import { buildMessageKey, listAdvice } from '../../../maintenance/rules/advice.ts';
-import { findObstacle, type RegionLoad } from '../../../maintenance/rules/governor.ts';
-import { findLackOfRoom } from '../../../maintenance/rules/room.ts';
+import { findObstacle, type RegionLoad, findLackOfRoom } from '../../../maintenance/rules/governor.ts';
 
 const limits = maintenanceSchema.parse({ window: '22:00-05:00' });
 const quiet: RegionLoad = {

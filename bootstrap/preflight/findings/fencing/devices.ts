@@ -9,6 +9,11 @@ import { powerOffExitCode } from '../../../../lib/pacemaker/fencing/agent-call.t
 import { summariseAgentError } from '../../../../lib/pacemaker/fencing/agent-error.ts';
 import { usesDisk } from '../../../../lib/pacemaker/fencing/device.ts';
 import { fitsHostMap, formatHostMap } from '../../../../lib/pacemaker/fencing/host-map.ts';
+import {
+  listSharedMachines,
+  listUnsafeOptions,
+  type DeviceUse,
+} from '../../../../lib/pacemaker/fencing/power/hazards.ts';
 import { findSlowAnswer, listShortTimeouts } from '../../../../lib/pacemaker/fencing/timeout.ts';
 import { describeExpectedValue, type FenceMetadata } from '../../../../lib/pacemaker/fencing/metadata.ts';
 import { listSecrets, type RegionContext } from '../../../context.ts';
@@ -18,7 +23,35 @@ import type { FenceAnswer } from '../../../fencing/device-probe.ts';
 import type { Message } from '../../../../region/messages.ts';
 import type { RegionSpec } from '../../../../region/file/schema.ts';
 import type { Survey } from '../../../hosts/survey.ts';
-import { listHazardFindings } from './hazards.ts';
+
+function listUses(given: FenceDevice): readonly DeviceUse[] {
+  const device = toPacemakerDevice(given);
+  return given.nodes.map((node) => {
+    const plug = getOwn(given.machines, node) ?? node;
+    return { node, device: { ...device, attributes: { ...device.attributes, plug } } };
+  });
+}
+
+/**
+ * Finds devices that would not fence, although they answer. A region file with such a device stays readable, so that
+ * the commands for a running region keep working.
+ */
+export function listHazardFindings(devices: readonly FenceDevice[]): Message[] {
+  return [
+    ...listSharedMachines(devices.flatMap(listUses)).map(({ device, machine, nodes }): Message => ({
+      code: 'FENCING_SHARED',
+      device,
+      machine,
+      nodes: nodes.join(' and '),
+    })),
+    ...listUnsafeOptions(devices.map(toPacemakerDevice)).map(({ device, option, value, safe, because }): Message => ({
+      code: 'FENCING_OPTION_WRONG',
+      device,
+      option,
+      problem: `is ${value}, but must be ${safe}, because ${because}`,
+    })),
+  ];
+}
 
 /**
  * Returns findings about the fence devices in the region file: invalid options, a missing delay, unchecked TLS

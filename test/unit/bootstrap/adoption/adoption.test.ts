@@ -6,12 +6,11 @@ import { findClusterFacts, type Facts } from '../../../../bootstrap/look/facts.t
 import { listGoals } from '../../../../bootstrap/plan.ts';
 import { listAdoptionFindings } from '../../../../bootstrap/preflight/findings/adoption.ts';
 import { listRegionFindings } from '../../../../bootstrap/preflight/preflight.ts';
-import { probeNewVirtualIps } from '../../../../bootstrap/preflight/probes.ts';
+import { probeNewVirtualIps, probeChangedDevices } from '../../../../bootstrap/preflight/probes.ts';
 import type { Hosts } from '../../../../lib/host/hosts.ts';
 import { endsTheSame } from '../killed-anywhere.ts';
 import { answerCall } from '../pretend-calls.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
-import { probeChangedDevices } from '../../../../bootstrap/preflight/changed-devices.ts';
 
 const context = aContext();
 const adopting: RegionContext = { ...context, adoption: 'adopt' };

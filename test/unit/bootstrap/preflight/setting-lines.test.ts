@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import type { Facts } from '../../../../bootstrap/look/facts.ts';
-import { listSettingLineFindings } from '../../../../bootstrap/preflight/findings/settings/setting-lines.ts';
+import { listSettingLineFindings } from '../../../../bootstrap/preflight/findings/settings/settings.ts';
 import type { SettingLine } from '../../../../bootstrap/server/facts.ts';
 import { formatMessage } from '../../../../region/messages.ts';
 import { aContext, aFile, aSpec } from '../pretend-hosts.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from '@jest/globals';
 import type { HostFacts } from '../../../../bootstrap/look/facts.ts';
+import { listStorageAndMountFindings } from '../../../../bootstrap/preflight/findings/data.ts';
 import { listLabelledFolders, buildLabelQuestion, formatLabelPattern } from '../../../../bootstrap/storage/selinux.ts';
 import { formatMessage } from '../../../../region/messages.ts';
-import { listStorageAndMountFindings } from '../../../../bootstrap/preflight/findings/provision.ts';
 import { listGoals } from '../../../../bootstrap/plan.ts';
 import { reachGoals } from '../../../../bootstrap/engine/goal-loop.ts';
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';

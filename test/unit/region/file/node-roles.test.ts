@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals';
 import { findNodeRoleDifferences } from '../../../../bootstrap/cluster/cib/role-differences.ts';
-import { findNodeRoleProblems } from '../../../../region/file/consistency/node-roles.ts';
 import { parseCibConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
+import { findNodeRoleProblems } from '../../../../region/file/consistency/placement.ts';
 import { aFile, aSpec } from '../../bootstrap/pretend-hosts.ts';
 
 const reader = { role: 'reader' };
