@@ -45,8 +45,7 @@ const jobKeys = {
   archive: { write: '/srv/wal-archive' },
   backup: {},
   maintenance: {},
-  scan: {},
-  monitoring: { allow: 'clients' },
+  monitoring: { allow: ['10.77.0.0/24'] },
 };
 const siteUnits = ['global-gate', 'global-keeper', 'global-watch', 'global-prune', 'maintenance', 'backup', 'serve'];
 
