@@ -43,7 +43,6 @@ const printed: readonly Output[] = [
     after: 'event',
   },
   { name: 'update', paths: ['update/command.ts'], at: /^(report|fail)\(/, after: 'text' },
-  { name: 'update', paths: ['update/command.ts'] },
   { name: 'wal status', paths: ['wal/administration.ts'], at: /^JSON\.stringify\(status/ },
   { name: 'wal prune', paths: ['wal/prune/pruning-text.ts'], at: /^JSON\.stringify\(\{/ },
   { name: 'wal init', paths: ['wal/administration.ts'], ...reported },
