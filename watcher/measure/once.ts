@@ -7,9 +7,9 @@ import { findValueForNode } from '../../lib/pacemaker/node-name.ts';
 import { watcherName } from '../../meta/watcher.ts';
 import { wakeNodes } from '../../status/collect/attention.ts';
 import { readMeasurements } from '../../status/collect/measurements.ts';
-import type { Entry, Measurements } from '../../status/facts/topic.ts';
+import type { Entry, Measurements, Topic } from '../../status/facts/topic.ts';
 import { deviceTestsTopic, type DeviceTest, type DeviceTests } from '../../status/facts/topics/fencing.ts';
-import { lossyLinksTopic } from '../../status/facts/topics/network.ts';
+import { lossyLinksTopic, reachTopic, type Reach } from '../../status/facts/topics/network.ts';
 import type { MeasureContext, Measurer } from '../measurer.ts';
 import { createStandingSession } from '../standing-session.ts';
 import { createDisksMeasurer } from './disks.ts';
@@ -34,15 +34,16 @@ const withoutWatcher: Entries = {
 export async function measureOnce(context: MeasureContext): Promise<Entries> {
   await wakeNodes(context.exec);
   const published = findValueForNode(await readMeasurements(context.exec), context.node);
-  const ofDevices = deviceTestsTopic.schema.safeParse(getOwn(published, deviceTestsTopic.name)?.value).data;
+  const readPublished = <T>({ name, schema }: Topic<T>): T | undefined =>
+    schema.safeParse(getOwn(published, name)?.value).data;
   const session = createStandingSession();
   const meters: readonly Meter[] = [
     createDisksMeasurer(),
     createServerMeasurer(),
     placementMeasurer,
-    createReachMeasurer(),
+    { topic: reachTopic, measure: () => probeReach(context, readPublished(reachTopic)) },
     createLoginMeasurer(),
-    { topic: deviceTestsTopic, measure: () => testDevices(context, ofDevices) },
+    { topic: deviceTestsTopic, measure: () => testDevices(context, readPublished(deviceTestsTopic)) },
     // A watcher learns these from many samples.
     ...(published === undefined ? [createApplicationMeasurer(session), createBacklogMeasurer(session)] : []),
   ];
@@ -61,6 +62,13 @@ async function runMeter({ measure }: Meter, context: MeasureContext): Promise<En
   } catch (error) {
     return { failure: formatErrorMessage(error) };
   }
+}
+
+/** Only a watcher knows that the virtual IP has answered before, without which its silence proves nothing. */
+async function probeReach(context: MeasureContext, published: Reach | undefined): Promise<Reach | undefined> {
+  const reach = await createReachMeasurer().measure(context);
+  if (reach?.address === undefined || published?.address?.owner !== reach.address.owner) return reach;
+  return { ...reach, address: { ...reach.address, error: reach.address.error ?? published.address.error } };
 }
 
 /**

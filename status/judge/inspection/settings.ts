@@ -23,16 +23,10 @@ export function findRefusedConfigurations(inspection: Inspection): Findings {
   const { hosts = [], members } = inspection;
   return hosts.flatMap(({ node, trialStart: { state, because } }): Findings => {
     if (state === 'accepted') return [];
-    if (state === 'untested')
-      return [
-        {
-          code: 'NOT_MEASURED',
-          node,
-          answer: 'unknown',
-          says: `no trial start on ${node}: ${because}`,
-          todo: undefined,
-        },
-      ];
+    if (state === 'untested') {
+      const todo = act('repair what prevents the trial start', node);
+      return [{ code: 'NOT_MEASURED', node, answer: 'unknown', says: `no trial start on ${node}: ${because}`, todo }];
+    }
     const member = members.find(({ name }) => isSameNode(name, node));
     if (listRestartObstacles(inspection, member).some(({ afterRestart }) => afterRestart === 'broken')) return [];
     return reportOn(node, 'CONFIGURATION_REFUSED', `PostgreSQL would not start: ${because}`);
