@@ -148,7 +148,8 @@ async function listProcesses(read: ReadOutput): Promise<string> {
 
 /** Returns the last 1 MB of PostgreSQL's newest log file. */
 async function readServerLog(read: ReadOutput, cib: CibFacts): Promise<string> {
-  const [logfile, own] = [readParameter(cib.postgres, 'logfile'), `${readParameter(cib.postgres, 'pgdata')}/log`];
+  const logfile = readParameter(cib.postgres, 'logfile');
+  const own = `${readParameter(cib.postgres, 'pgdata')}/log`;
   const places = [logfile, own, '/var/log/postgresql', groupLogDirectory].filter((path) => path.startsWith('/'));
   const tests = ['-maxdepth', '1', '-type', 'f', '!', '-name', '.*', '-printf', '%T@ %p\\n'];
   const [, , file] =
@@ -162,7 +163,8 @@ const journalUnits = ['corosync', 'pacemaker', 'pcsd', 'cfha-*', 'postgresql@*']
 
 function listLogItems(spans: LogSpans): readonly Item[] {
   return Object.entries(spans).flatMap(([name, { sinceMs, untilMs }]): Item[] => {
-    const [since, until] = [Math.floor(sinceMs / 1000), Math.floor(untilMs / 1000)];
+    const since = Math.floor(sinceMs / 1000);
+    const until = Math.floor(untilMs / 1000);
     const times = [`--since=@${since}`, `--until=@${until}`];
     return [
       [`pacemaker-${name}.log`, (read) => readClusterLog(read, since, until)],

@@ -26,7 +26,8 @@ export function listRejoins(view: View, now: Date): readonly RejoinProgress[] {
 function parseRejoinProgress(value: string | undefined, now: Date): Omit<RejoinProgress, 'node'> | undefined {
   const [, way = '', done, total, since] = /^(\w+) (\d{1,15})\/(\d{1,15}) since (\d{9,11})$/.exec(value ?? '') ?? [];
   if (done === undefined) return undefined;
-  const [doneBytes, totalBytes] = [Number(done), Number(total)];
+  const doneBytes = Number(done);
+  const totalBytes = Number(total);
   const seconds = Math.max(1, now.getTime() / 1000 - Number(since));
   const bytesPerSecond = Math.round(doneBytes / seconds);
   const left = bytesPerSecond > 0 && totalBytes > 0 ? (totalBytes - doneBytes) / bytesPerSecond : undefined;

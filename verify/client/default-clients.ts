@@ -18,7 +18,8 @@ type Client = {
 };
 
 const kinds = ['query', 'query', 'wait', 'wait', 'listen', 'listen'] as const;
-const [pauseMs, slowQueryMs] = [100, 500];
+const pauseMs = 100;
+const slowQueryMs = 500;
 /** How long the end of a drill waits for the last client. */
 const graceMs = 5000;
 

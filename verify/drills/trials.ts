@@ -12,7 +12,8 @@ export async function performWithTrial<S extends DrillBaseline, State>(
   run: DrillRun<S, State>,
 ): Promise<void> {
   const { trial, advice } = step;
-  const [atMs, beganMs] = [timeOfDayMs(), monotonicMs()];
+  const atMs = timeOfDayMs();
+  const beganMs = monotonicMs();
   const note = (hasFailed: boolean): void => {
     if (trial === undefined || run.system.context.isInterrupted()) return;
     run.trials.push({ ...trial, atMs, seconds: (monotonicMs() - beganMs) / 1000, hasFailed });

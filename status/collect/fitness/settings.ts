@@ -29,7 +29,8 @@ export function findSettingDefects(
   { view, node }: { readonly view: ServerSetup; readonly node: string },
   listening: Listening,
 ): readonly Defect[] {
-  const [hasTls, keepsTls] = [catalog.settings['ssl'], readNextValue(catalog, 'ssl')].map((one) => isTrueSetting(one));
+  const hasTls = isTrueSetting(catalog.settings['ssl']);
+  const keepsTls = isTrueSetting(readNextValue(catalog, 'ssl'));
   const noTls = unfit('TLS is off', `set ssl = on, ${reload}`, true);
   return [
     ...findLostRegionSettings(catalog).map(deafensRestart),

@@ -11,8 +11,7 @@ import {
 } from '../../../../status/judge/fencing/drills.ts';
 import type { DeviceTrial, TimedTrial } from '../../../../verify/drills/drill.ts';
 import type { RegionBaseline } from '../../../../verify/region/drill.ts';
-import { fenceDrill } from '../../../../verify/region/drills/fence/drill.ts';
-import { listRecordCommands } from '../../../../verify/region/drills/fence/records.ts';
+import { fenceDrill, listRecordCommands } from '../../../../verify/region/drills/fence/drill.ts';
 import { editCib, levels, nodeAttribute, readView, replaceDevices, type Edit } from './region.ts';
 
 const map = { pcmk_host_map: 'db1:1;db2:2' };

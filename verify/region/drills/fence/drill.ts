@@ -1,14 +1,18 @@
 // The drill `fence`: proves that each level of fence devices switches the right node off, and that Pacemaker can use
 // the devices.
+import { formatCommandLine } from '../../../../lib/host/processes/shell.ts';
 import { getOwn } from '../../../../lib/own-property.ts';
+import { writeAttributeArgv } from '../../../../lib/pacemaker/attributes.ts';
 import type { Device } from '../../../../lib/pacemaker/fencing/device.ts';
+import type { DeviceUse } from '../../../../lib/pacemaker/fencing/power/hazards.ts';
+import { buildRecordWrite, type DrillRecord } from '../../../../lib/pacemaker/fencing/power/proofs.ts';
 import { nameMachineOption } from '../../../../lib/pacemaker/fencing/power/shape.ts';
-import type { DeviceTrial } from '../../../drills/drill.ts';
+import { countQueries } from '../../../../lib/pacemaker/fencing/timeout.ts';
+import type { DeviceTrial, TimedTrial } from '../../../drills/drill.ts';
 import { switchPowerOn, awaitPowerOff } from '../../../drills/power-programs.ts';
 import type { RegionBaseline, RegionDrill, RegionStep } from '../../drill.ts';
 import { buildFailoverWaitStep, buildRebootWaitStep, buildWriteWaitStep } from '../steps.ts';
 import { buildPowerCommand, isOutlet, limitStep, listLevels, listPowerOnScripts, putOutletsFirst } from './power.ts';
-import { listRecordCommands } from './records.ts';
 
 /** The node `from` uses the devices on `node`. */
 type Attempt = Readonly<{ from: string; node: string; devices: readonly Device[] }>;
@@ -59,7 +63,8 @@ function listNameSteps(s: RegionBaseline, node: string): readonly RegionStep[] {
     listLevels(s, of)
       .flat()
       .filter((one) => !isOutlet(one));
-  const [devices, ofPrimary] = [listWitnesses(node), listWitnesses(s.primary)];
+  const devices = listWitnesses(node);
+  const ofPrimary = listWitnesses(s.primary);
   if (devices.length === 0) return [];
   const reports = devices.map((device): RegionStep => {
     const attempt = { from: s.primary, node, devices: [device] };
@@ -158,6 +163,31 @@ function listFencingSteps(s: RegionBaseline, from: string, node: string): readon
 
 /** Pacemaker also stops, and stays so, on a node that keeps running after the cluster has declared it fenced. */
 const startPacemakerIfStoppedCommand = 'systemctl --quiet is-active pacemaker || systemctl start pacemaker';
+
+/** Undefined if the drill has ended before it could tell. The former record then stays. */
+function judgeDevice({ device, node }: DeviceUse, all: readonly TimedTrial[]): DrillRecord | undefined {
+  const own = all.filter((trial) => trial.node === node && trial.devices.includes(device.id));
+  const failure = own.find(({ hasFailed }) => hasFailed);
+  if (failure !== undefined) return { state: 'failed', atMs: failure.atMs, offSeconds: undefined };
+  const find = (wanted: DeviceTrial['shows']): TimedTrial | undefined => own.find(({ shows }) => shows === wanted);
+  const query = find('query');
+  const order = find('order');
+  const boot = find('boot');
+  if (query === undefined || order === undefined || boot === undefined) return undefined;
+  const offSeconds = Math.max(0, Math.round(order.seconds - countQueries(device, 'off') * query.seconds));
+  return { state: 'proved', atMs: order.atMs, offSeconds, orderSeconds: Math.ceil(order.seconds) };
+}
+
+/** Returns the commands that record what the performed steps have shown about each device. */
+export function listRecordCommands(s: RegionBaseline, trials: readonly TimedTrial[]): readonly string[] {
+  const uses = s.nodes.flatMap((node) =>
+    listLevels(s, node).flatMap((level) => level.map((device) => ({ device, node }))),
+  );
+  return uses.flatMap((use) => {
+    const record = judgeDevice(use, trials);
+    return record === undefined ? [] : formatCommandLine(writeAttributeArgv(buildRecordWrite(use, record)));
+  });
+}
 
 export const fenceDrill: RegionDrill = {
   name: 'fence',
