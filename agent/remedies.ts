@@ -2,6 +2,7 @@
 // Links are relative to docs/.
 import { supportedVersions } from '../lib/postgres/versions.ts';
 import { defectReportAdvice } from '../meta/defect-report.ts';
+import type { InspectionCode } from '../meta/status/inspection.ts';
 import type { ProblemCode } from '../meta/status/problems.ts';
 import type { WarningCode } from '../meta/status/warnings.ts';
 import type { reasons } from './reasons.ts';
@@ -15,7 +16,7 @@ const runningElectionRemedy = 'Nothing: the election ends by itself, within thre
 const failedStepRemedy = 'Run the step in the message by hand, to see why it fails.';
 
 /** The agent also reports faults that the status declares and explains. */
-type OwnCode = Exclude<keyof typeof reasons, ProblemCode | WarningCode>;
+type OwnCode = Exclude<keyof typeof reasons, ProblemCode | WarningCode | InspectionCode>;
 
 /** The remedy for each code, in Markdown. */
 export const remedies: Readonly<Record<OwnCode, string>> = {
@@ -69,14 +70,10 @@ export const remedies: Readonly<Record<OwnCode, string>> = {
     'Nothing: `cfha status` shows the progress. To give up the commits that only that node has: `cfha standby NODE`.',
   NOT_RUNNING:
     "Run `cfha status`, and read the server's own log (`PGDATA/log`). The usual causes are a full disk and a wrong setting.",
-  TABLESPACE_MISSING:
-    '`install -d -o postgres -m 700 DIRECTORY` on that node (on the intended volume), then `cfha cleanup`. Create the directory on every node before `CREATE TABLESPACE`: a standby without the directory stops.',
   SYNC_NAMES_UNREAD:
     'Restore the include line of `rep_mode.conf` at the end of `postgresql.conf`, and remove `ALTER SYSTEM` settings of `synchronous_standby_names`. Until then, commits do not wait for the standby.',
   RUNS_AS_PRIMARY:
     "Stop the server (`pg_ctl stop -D PGDATA`), or run `cfha cleanup NODE` for a new probe. The probe accepts the server as the region's primary or reports `PROMOTED_BY_HAND`. The cause: Pacemaker considers the resource stopped, but `start` has found a running primary, and does not change it.",
-  SETTINGS_OVERRULED:
-    'Delete the setting at the file and line in the message, or run `alter system reset NAME` for postgresql.auto.conf. Then reload the server, or run `cfha cleanup` if its start was refused. The agent manages these settings ([why](decisions/0016-what-outranks-the-settings.md)).',
   OTHER_DATA_DIRECTORY: 'Set `pgdata` and data_directory in the configuration file to the same directory.',
   SETTINGS_UNREADABLE:
     'Repair the file in the message: an included file is not a regular file, is larger than 1 MB, or includes itself.',

@@ -1,5 +1,5 @@
 // Every message of `cfha bootstrap`: its code, the problem and the remedy. docs/messages.md is generated from this
-// list.
+// list. A fault that another catalogue declares keeps that code, and is named in `sharedMessages`.
 //
 // A new message belongs to one of five lists:
 // - `preflightErrors`: the run ends before anything is changed
@@ -800,7 +800,7 @@ export const preflightNotes = {
     `by their round trips, too many witnesses stand with this site (${r.witnesses}): if its data centre is lost, the other site cannot take over`,
     'Move witnesses to a third place, so that a majority survives the loss of either data centre.',
   ],
-  FENCING_SLOW: (r: { device: string; allowed: number; needed: number }): MessageText => [
+  FENCING_GIVES_UP: (r: { device: string; allowed: number; needed: number }): MessageText => [
     `the fence device ${r.device} may need ${r.needed} s for a reboot, but Pacemaker begins the fencing again after ${r.allowed} s`,
     'Set a longer pcmk_reboot_timeout in the options of the device. In a cloud, also raise cluster.token; see docs/build/fence-agents.md.',
   ],
@@ -888,23 +888,36 @@ export const messageTexts = {
   ...pairErrors,
 };
 
-/** The codes that the status or the agent declares and explains. Bootstrap has only its own sentences for them. */
+/** The codes that another catalogue declares and explains. Bootstrap has only its own sentences for them. */
 export const sharedMessages: readonly (keyof typeof messageTexts)[] = [
+  'ACCESS_WEAK',
+  'AUTOMATIC_UPDATES',
   'CERTIFICATE_EXPIRES',
+  'CLOCKS_APART',
+  'CLOCK_NOT_KEPT',
   'COLLATIONS_DIFFER',
+  'CONFIGURATION_REFUSED',
   'CONSTRAINTS_LEFT',
   'DATA_MISSING',
   'DISK_NEARLY_FULL',
   'DISK_READ_ONLY',
   'FENCE_DEVICE_FAILED',
   'FENCE_DRILL_FAILED',
+  'FENCE_RACE',
+  'FENCING_GIVES_UP',
   'MAINTENANCE',
+  'NAME_ELSEWHERE',
   'NO_SUCH_USER',
   'PRIMARIES_SEVERAL',
+  'QUORUM_UNSAFE',
+  'SERVERS_DIFFER',
   'SETTINGS_DRIFT',
   'SLOTS_UNLIMITED',
   'SOFTWARE_MISSING',
+  'STARTED_ELSEWHERE',
   'TABLESPACE_MISSING',
+  'UNREACHABLE',
+  'VERSIONS_DIFFER',
 ];
 
 type MessageDetails = { [C in keyof typeof messageTexts]: Parameters<(typeof messageTexts)[C]>[0] };

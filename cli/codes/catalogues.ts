@@ -15,7 +15,7 @@ import { pairChecks } from '../../verify/sites/checks.ts';
 import { inspectionCodes } from '../../meta/status/inspection.ts';
 import { pairCheckFaults, type FaultsByCode } from './check-faults.ts';
 
-type Meaning = Pick<DocumentedMessage, 'code' | 'text' | 'remedy'>;
+export type Meaning = Pick<DocumentedMessage, 'code' | 'text' | 'remedy'>;
 export type Catalogue = Pick<DocumentedMessage, 'program' | 'page'> & {
   readonly meanings: readonly Meaning[];
   /** The codes of other catalogues that this program reports too. */

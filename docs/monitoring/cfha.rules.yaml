@@ -514,6 +514,14 @@ groups:
           summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='FENCING_UNPROVED'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: the machines of a fence device were neither compared with the nodes nor tried, so it may switch the wrong ones"
           description: "Run cfha status on a node of the region. The remedy: cfha explain FENCING_UNPROVED"
           runbook: docs/messages.md#FENCING_UNPROVED
+      - alert: CfhaProblemFenceRace
+        expr: "max by (region) (cfha_problem{code=\"FENCE_RACE\"}) > 0"
+        for: 300s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='FENCE_RACE'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: the fencing delay is missing or too short, so after a partition two nodes can switch each other off"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain FENCE_RACE"
+          runbook: docs/messages.md#FENCE_RACE
       - alert: CfhaProblemFencingFailed
         expr: "max by (region) (cfha_problem{code=\"FENCING_FAILED\"}) > 0"
         for: 15s
@@ -543,7 +551,7 @@ groups:
         for: 3600s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='SLOTS_UNUSED'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: logical slots of a former primary retain WAL on a standby"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='SLOTS_UNUSED'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: slots that no client reads retain WAL, such as the logical slots of a former primary"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SLOTS_UNUSED"
           runbook: docs/messages.md#SLOTS_UNUSED
       - alert: CfhaProblemCloneImpossible
@@ -607,7 +615,7 @@ groups:
         for: 300s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='CONFIGURATION_UNSAFE'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: a critical check of the cluster’s configuration fails, so a failover may go wrong"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='CONFIGURATION_UNSAFE'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: an option, an operation or a constraint of the cluster lets a failover go wrong"
           description: "Run cfha status on a node of the region. The remedy: cfha explain CONFIGURATION_UNSAFE"
           runbook: docs/messages.md#CONFIGURATION_UNSAFE
       - alert: CfhaProblemQuorumFragile

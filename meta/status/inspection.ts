@@ -6,7 +6,7 @@ const architecture = 'CloudForms reference architecture';
 
 export const inspectionCodes = {
   UNREACHABLE: {
-    text: 'a node does not answer over ssh, so it was not inspected',
+    text: 'a host does not answer over ssh',
     remedy: 'log in to the node by ssh as root; check the section ssh of the region file',
     source: 'docs/operate/verify.md',
     diagnosis: 'servers',
@@ -85,7 +85,7 @@ export const inspectionCodes = {
     diagnosis: 'writing',
   },
   VERSIONS_DIFFER: {
-    text: 'the nodes have different versions of the resource agent, of Pacemaker or of Corosync',
+    text: 'the nodes have different versions of the resource agent, or of a program of the cluster',
     remedy:
       'update the node with the older version, or all nodes in turn: cfha update REGION.yaml --command COMMAND; versions should differ only during an update',
     source: `${trento}: identical versions and files on all nodes`,
@@ -183,7 +183,7 @@ export const inspectionCodes = {
     source: 'PostgreSQL manual, 27.4.3 Administrator’s Overview',
     diagnosis: 'settings',
   },
-  SETTING_OUTRANKS: {
+  SETTINGS_OVERRULED: {
     text: 'a configuration file overrides a PostgreSQL setting that the agent writes',
     remedy: 'remove that line; if it is in postgresql.auto.conf: alter system reset NAME',
     source: 'docs/decisions/0016',
@@ -195,7 +195,7 @@ export const inspectionCodes = {
     source: 'PostgreSQL manual, pg_rewind',
     diagnosis: 'data',
   },
-  RECOVERY_TOO_LONG: {
+  RECOVERY_OUTLASTS_START: {
     text: 'with the pgsql agent, a crash recovery may outlast the timeout of the start operation, which would abort it',
     remedy: 'raise the timeout of the start operation, or lower max_wal_size',
     source: 'PostgreSQL manual, max_wal_size; assumed: 32 MB of WAL per second',

@@ -1,33 +1,21 @@
 // Generates docs/messages.md from the registry of codes.
-import { relative } from 'node:path';
 import { pairErrors, preflightErrors, preflightNotes, preflightWarnings, runFailures } from '../../region/messages.ts';
-import {
-  catalogues,
-  documentedMessages,
-  messagesPage,
-  type Catalogue,
-  type Owner,
-} from '../../cli/codes/catalogues.ts';
-import { formatAnchor, type DocumentedMessage } from '../../explain/documented-message.ts';
+import { catalogues, type Catalogue, type Meaning, type Owner } from '../../cli/codes/catalogues.ts';
+import { formatAnchor } from '../../explain/documented-message.ts';
 import { formatTable, replaceRepeatedCells, type Row } from '../markdown-table.ts';
 
-type Messages = readonly DocumentedMessage[];
+type Messages = readonly Meaning[];
 
 /** Escapes each `<` outside code spans, so that a placeholder does not become an HTML tag. */
 const escapeHtml = (text: string): string => text.replaceAll(/`[^`]*`|</g, (found) => (found === '<' ? '&lt;' : found));
 
-function formatCodeLink({ code, page }: DocumentedMessage): string {
-  return `[\`${code}\`](${page === messagesPage ? '' : relative('docs', page)}#${code})`;
-}
-
-function formatRow(message: DocumentedMessage): Row {
-  const code = message.page === messagesPage ? formatAnchor(message.code) : formatCodeLink(message);
-  return [code, escapeHtml(message.text), escapeHtml(message.remedy)];
+function formatRow(message: Meaning): Row {
+  return [formatAnchor(message.code), escapeHtml(message.text), escapeHtml(message.remedy)];
 }
 
 /** Returns a sentence with links to the codes that another section explains; nothing if there are none. */
 function formatShared(codes: readonly string[]): string {
-  const links = documentedMessages.filter(({ code }) => codes.includes(code)).map(formatCodeLink);
+  const links = codes.toSorted().map((code) => `[\`${code}\`](#${code})`);
   return links.length === 0 ? '' : `\nExplained in other sections: ${links.join(', ')}.\n`;
 }
 
@@ -94,7 +82,7 @@ const sections: Readonly<Record<Owner, Section>> = {
   bootstrap: formatBootstrapSection,
   verify: createSection(
     'Checks of cfha verify',
-    '[The table of checks](reference/checks.md) has the severity of each check.',
+    '`cfha verify` and `cfha diagnose` report these beside the codes of the status. [The table of checks](reference/checks.md) has their sources.',
   ),
   'sites-verify': createSection(
     'Checks of cfha sites verify',
@@ -115,11 +103,8 @@ const sections: Readonly<Record<Owner, Section>> = {
 };
 
 function formatSection(owner: Owner): string {
-  const { program, shared = [] }: Catalogue = catalogues[owner];
-  return sections[owner](
-    documentedMessages.filter((message) => message.program === program),
-    shared,
-  );
+  const { meanings, shared = [] }: Catalogue = catalogues[owner];
+  return sections[owner](meanings, shared);
 }
 
 export function formatMessagesPage(): string {

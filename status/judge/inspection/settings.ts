@@ -70,7 +70,7 @@ export function findDifferentSettings({ serving = [], view }: Inspection): Findi
 
 export function findOutrankingLines({ serving = [] }: Inspection): Findings {
   return serving.flatMap(({ node, server }) =>
-    server.outranking.flatMap((line) => reportOn(node, 'SETTING_OUTRANKS', `${line} overrides the agent’s value`)),
+    server.outranking.flatMap((line) => reportOn(node, 'SETTINGS_OVERRULED', `${line} overrides the agent’s value`)),
   );
 }
 
@@ -97,7 +97,7 @@ export function findLongRecoveries({ serving = [], cib }: Inspection): Findings 
     if (needed <= allowed) return [];
     const says = `a recovery can take ${needed} s with max_wal_size ${megabytes} MB, but the start timeout is ${allowed} s`;
     const todo = act(`pcs resource update ${id} op start timeout=${needed}s; or lower max_wal_size`);
-    return reportOn(node, 'RECOVERY_TOO_LONG', says, todo);
+    return reportOn(node, 'RECOVERY_OUTLASTS_START', says, todo);
   });
 }
 

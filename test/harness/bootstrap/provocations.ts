@@ -157,7 +157,7 @@ const servers: readonly Provocation[] = [
     file: [[/db2: [^ ,}]*(?= })/, 'db2: dc1\\db 2']],
   },
   {
-    code: 'FENCING_SLOW',
+    code: 'FENCING_GIVES_UP',
     by: 'a long power_timeout',
     says: 'the fence device fencing may need 200 s for a reboot, but Pacemaker begins the fencing again after 60 s',
     file: [['ssl_insecure: 1', 'ssl_insecure: 1, power_timeout: 100']],

@@ -62,7 +62,7 @@ describe('the steps of a diagnosis', () => {
     const text = formatDiagnosis(diagnose(facts({ hosts })));
     const remedy = 'remove that line; if it is in postgresql.auto.conf: alter system reset NAME';
     expect(text).toMatch(
-      /^FAIL settings: the nodes have the same settings.*\n {5}- on db1, [^]*\(SETTING_OUTRANKS\)\n {5}- on db2/m,
+      /^FAIL settings: the nodes have the same settings.*\n {5}- on db1, [^]*\(SETTINGS_OVERRULED\)\n {5}- on db2/m,
     );
     expect(text.match(/Run: .*/g)).toEqual([`Run: ${remedy}`]);
     expect(text.endsWith(`1 of 17 steps found a problem. Begin with:\n  ${remedy}\n`)).toBe(true);

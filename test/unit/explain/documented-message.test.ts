@@ -30,7 +30,7 @@ Runbook:     docs/messages.md#FORMER_PRIMARY_LOCKED
   });
 
   it('prints the messages of bootstrap and of the checks, too', () => {
-    expect(explain('UNREACHABLE').out).toContain('does not answer over ssh: <because>');
+    expect(explain('NOT_ROOT').out).toContain('commands do not run as root: <because>');
     expect(explain('JOURNAL_VOLATILE').out).toMatch(/^JOURNAL_VOLATILE\n\nText: +the journal is in memory/);
   });
 
@@ -50,6 +50,10 @@ Runbook:     docs/messages.md#FORMER_PRIMARY_LOCKED
     const { out } = explain('FORMER_PRIMARY_LOCKED');
     expect(explain('LOCKED')).toEqual({ code: 0, err: '', out: `LOCKED is now FORMER_PRIMARY_LOCKED.\n\n${out}` });
     expect(JSON.parse(explain('FULL', true).out)).toMatchObject({ messages: [{ code: 'CONNECTIONS_FULL' }] });
+  });
+
+  it('names all codes among which a retired one is divided', () => {
+    expect(explain('NODES_ONLINE').out).toMatch(/^NODES_ONLINE is now NODE_OFFLINE or NODE_IN_STANDBY\./);
   });
 
   it('prints JSON', () => {

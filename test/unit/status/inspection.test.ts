@@ -173,7 +173,7 @@ const warning: typeof critical = [
   ['SLOTS_UNUSED', both({ slots: [{ name: 'gone', isIdle: true }] })],
   ['SLOTS_UNUSED', seenOn('db2', { local: { ...standbyState, slots: [{ ...slot, isUnused: true }] } })],
   ['SLOT_LOST', onPrimary({ slots: [{ ...slot, lost: true }] })],
-  ['SETTING_OUTRANKS', both({ outranking: ['primary_conninfo in /data/postgresql.auto.conf line 3'] })],
+  ['SETTINGS_OVERRULED', both({ outranking: ['primary_conninfo in /data/postgresql.auto.conf line 3'] })],
   ['RESTART_PENDING', measured({ server: { pending: ['shared_buffers'] } })],
   ['FEED_REPAIR_STOPPED', measured({}, { feed_service: { state: 'stopped', says: 'hangs' } })],
   ['POOLER_NOT_PAUSABLE', two({ poolerObstacles: [] }, { poolerObstacles: ['shop: admin_users lacks cfha'] })],
@@ -182,7 +182,7 @@ const warning: typeof critical = [
   ['CERTIFICATE_EXPIRES', seenOn('db2', { certificateExpiry: new Date(3 * 86_400_000) })],
   ['DISK_NEARLY_FULL', measured({ disks: [shortage] })],
   ['DISK_NEARLY_FULL', two({ files: { ...someFiles, walFreeBytes: 1e9 } })],
-  ['RECOVERY_TOO_LONG', both(withSettings({ max_wal_size: '4096' }), withPgsql)],
+  ['RECOVERY_OUTLASTS_START', both(withSettings({ max_wal_size: '4096' }), withPgsql)],
   ['CLONE_IMPOSSIBLE', seenOn('db2', { copyObstacle: '/data/pg_wal is a link' })],
   ['DRIFT', facts({ drift: ['postgres/settings: db1: cfha.conf differs'] })],
 ];

@@ -99,7 +99,7 @@ function listUnstorableValueFindings(
 /** A short timeout is intended where the watchdog is the next level. */
 function listTimeoutNotes({ fencing }: RegionSpec, devices: readonly FenceDevice[]): Message[] {
   if (fencing.watchdog !== undefined) return [];
-  return listShortTimeouts(devices.map(toPacemakerDevice)).map((short) => ({ code: 'FENCING_SLOW', ...short }));
+  return listShortTimeouts(devices.map(toPacemakerDevice)).map((short) => ({ code: 'FENCING_GIVES_UP', ...short }));
 }
 
 /** Whether two nodes that lose their connection would fence each other, because no fence device has a delay. */

@@ -47,6 +47,10 @@ test('the registry has every code of the product’s source', () => {
 
 const declared = documentedMessages.map(({ code }) => code);
 
+test('no name is declared twice', () => {
+  expect(declared.filter((code, n) => declared.indexOf(code) !== n)).toEqual([]);
+});
+
 test('another catalogue declares each shared code', () => {
   const shared = Object.values<Catalogue>(catalogues).flatMap((catalogue) => catalogue.shared ?? []);
   expect(shared.filter((code) => !declared.includes(code))).toEqual([]);

@@ -151,7 +151,7 @@ describe('the options of a device', () => {
       { ip: 'vc', username: 'cfha', 'login-timeout': 5 },
       ['FENCING_OPTION_WRONG login-timeout'],
     ],
-    ['that allow more time than Pacemaker', { ip: 'vc', username: 'x', power_timeout: 31 }, ['FENCING_SLOW']],
+    ['that allow more time than Pacemaker', { ip: 'vc', username: 'x', power_timeout: 31 }, ['FENCING_GIVES_UP']],
     ['that raise both timeouts', { ip: 'vc', username: 'x', power_timeout: 60, pcmk_reboot_timeout: '2min' }, []],
     ['of Pacemaker', { ip: 'vc', username: 'cfha', pcmk_delay_max: '5s' }, []],
     ['that are missing', { ip: 'vc' }, ['FENCING_OPTION_WRONG username']],

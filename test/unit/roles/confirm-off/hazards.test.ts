@@ -66,7 +66,9 @@ it.each<[string, object[], string[]]>([
   }));
   const cib = parseCibFacts(editCib(replaceDevices(...resources)), 'postgresql');
   const found = [
-    ...listFenceDeviceFindings(spec, [{ ...aSurvey, fenceAgents: {} }]).filter(({ code }) => code !== 'FENCING_SLOW'),
+    ...listFenceDeviceFindings(spec, [{ ...aSurvey, fenceAgents: {} }]).filter(
+      ({ code }) => code !== 'FENCING_GIVES_UP',
+    ),
     ...findSharedMachines(cib).map(() => ({ code: 'fencing_distinct' })),
     ...findUnsafeFenceOptions(cib).map(() => ({ code: 'fencing_options' })),
   ];
