@@ -6,7 +6,7 @@ const programs = `^(${folders.join('|')})/`;
 
 /** The decisions, which are pure whatever their headers say. */
 const core =
-  '^(meta/|packaging/(package-contents|deb|rpm|notices|sbom)|agent/(snapshot|table|steps|reasons|decide|rules/)|bootstrap/(plan\\.|look/facts|cluster/(cib|health)/|.*goals?[./])|region/messages|(backup|feed|maintenance)/rules/|watcher/act/rules|status/judge/configuration/|sites/(rules/|status/(pair-report|site-problems)|gate/record|lease/(majority|voter)\\.|wal-retention/policy)|diagnose/(diagnosis|text)|verify/(drills/(drill\\.|result|state-differences)|region/(drill|observation|situation)|measure/|report/|sites/(checks|drill|site-loss-drills|observation)))';
+  '^(meta/|packaging/(package-contents|deb|rpm|notices|sbom)|agent/(snapshot|table|steps|reasons|decide|rules/)|bootstrap/(plan\\.|look/facts|cluster/(cib|health)/|.*goals?[./])|region/messages|(backup|feed|maintenance)/rules/|watcher/act/rules|status/judge/configuration/|sites/(rules/|status/(pair-report|site-summary)|gate/record|lease/(majority|voter)\\.|wal-retention/policy)|diagnose/(diagnosis|text)|verify/(drills/(drill\\.|result|state-differences)|region/(drill|observation|situation)|measure/|report/|sites/(drill|site-loss-drills|observation)))';
 
 function claimsPurity(file) {
   const [header] = /^(\/\/.*\n)*/.exec(readFileSync(`${__dirname}/${file}`, 'utf8'));

@@ -38,7 +38,9 @@ export function omitHidden(node: CommandNode): CommandNode {
   return {
     ...node,
     options: node.options.filter(({ hidden }) => hidden !== true),
-    subcommands: node.subcommands.filter(({ group }) => group !== 'internal').map(omitHidden),
+    subcommands: node.subcommands
+      .filter(({ group, command }) => group !== 'internal' && command?.isHidden !== true)
+      .map(omitHidden),
   };
 }
 

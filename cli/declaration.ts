@@ -79,6 +79,8 @@ type PairBehaviour<Values> = Readonly<{
 
 type Behaviour<Values> = Readonly<{
   group: Group;
+  /** Like a command of `internal`, it is in no list. But it acts for an administrator, and is recorded as a change. */
+  isHidden?: true;
   target: keyof typeof targetTexts;
   effect: Effect;
   /** Returns true, or why the values make an invalid call. */

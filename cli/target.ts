@@ -67,7 +67,7 @@ async function runWithPairFile(call: ParsedCall, file: string, context: CommandC
 async function isRefusedOnSite(call: ParsedCall, { output }: CommandContext): Promise<boolean> {
   const { target, effect, group } = call.command;
   if (target !== 'site' || effect !== 'changes data' || group === 'service' || group === 'internal') return false;
-  return (await import('./pair/site-version.ts')).refusesSiteVersion(call, output);
+  return (await import('./pair/site-version.ts')).refusesSiteVersion(call.values, output);
 }
 
 async function runForRegion(call: ParsedCall, context: CommandContext): Promise<number> {

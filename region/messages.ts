@@ -162,7 +162,7 @@ export const preflightErrors = {
   ],
   REGION_FOLLOWS_SITE: (_: object): MessageText => [
     'the region is the standby site of a pair of sites, and streams from the other site: it has no primary on which bootstrap could apply the region file',
-    'Run cfha sites switchover on a node of this region, then run this command again.',
+    'Run cfha switchover /etc/cfha/global.yaml on a node of this region, then run this command again.',
   ],
   MAINTENANCE: (r: { command: string }): MessageText => [
     'the cluster is in maintenance mode, so no failover happens; an interrupted cfha adopt may have left it there',
@@ -872,7 +872,7 @@ export const pairErrors = {
   ],
   PRIMARIES_SEVERAL: (_: object): MessageText => [
     'PostgreSQL runs as a primary on both sites',
-    'Run cfha sites status on both sites, and follow its advice.',
+    'Run cfha status on both sites, and follow its advice.',
   ],
   WITNESS_IN_REGION: (_: HostDetails): MessageText => [
     'this witness is also a node of a region that runs another build of cfha: this run would replace the resource agent of that region',

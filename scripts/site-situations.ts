@@ -78,7 +78,7 @@ const scenariosWithoutWitnesses: readonly Scenario[] = [
   [
     { ...aStandby, reports: undefined, needsConfirmation: true },
     { ...otherLostEvent, label: 'no answer, and failover.automatic is false' },
-    createEvent('cfha sites confirm-off', { server: 'primary', gate: 'open' }),
+    createEvent('cfha confirm-off', { server: 'primary', gate: 'open' }),
   ],
 ];
 
@@ -91,7 +91,7 @@ const unusedEpoch = { epoch: 2, holder: 'second', renewed: false } as const;
 const scenariosOfRegions: readonly Scenario[] = [
   [{ ...aPromotedNode, ...aStandbyNode('first', 'waiting'), other: aPrimary.other }, promotionEvent],
   [aStandbyNode('first', 'leading'), createEvent('promoted by hand', { server: 'primary', other: aPrimary.other })],
-  [aStandbyNode('second', 'waiting'), createEvent('cfha sites rejoin', aStandbyNode('second', 'following'))],
+  [aStandbyNode('second', 'waiting'), createEvent('cfha rejoin', aStandbyNode('second', 'following'))],
   [
     aStandbyNode('second', 'following'),
     createEvent('another node acquires an epoch', { other: silent, reports: allSay({ ...unusedEpoch, waitMs: 900 }) }),

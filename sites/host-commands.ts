@@ -59,7 +59,7 @@ export async function jobCommand(
 function findJobRefusal(job: Job, { spec, site }: PairHost, isRoot: boolean): string | undefined {
   const isFailback = job === 'standby-release' || job === 'primary-initialize';
   if (isFailback ? hasRegion(spec) : site !== undefined && isRegion(spec[site]))
-    return `${job} does not work on a region: use cfha sites rejoin and cfha sites switchover`;
+    return `${job} does not work on a region: use cfha rejoin and cfha switchover, with ${configFile} as their file`;
   return isRoot || job === 'archive-wal' ? undefined : `${job} needs root: run sudo cfha sites ${job}`;
 }
 
@@ -98,7 +98,8 @@ export async function removeCommand(options: SiteChangeOptions, terminal: SiteTe
     const ofRegion = region === undefined ? [] : await removeTicketRequirement(region);
     const hadStartCheck = hasStartCheck();
     const removed = await removeInstallation({ service, cfha, exec, dropSlot });
-    const [gone, left] = [removed.gone, [...removed.left, ...ofRegion]];
+    const gone = removed.gone;
+    const left = [...removed.left, ...ofRegion];
     out(gone.length === 0 ? 'Nothing to do.\n' : gone.map((what) => `${what}\n`).join(''));
     out(
       `${configFile} is not removed: cfha serve answers 503 as long as this file exists. /var/lib/cfha, which records which site was the primary last, is not removed either.\n`,

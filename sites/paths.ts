@@ -42,16 +42,10 @@ export const pauseFile = `${stateFolder}/global-pause.json`;
 
 export const logFolder = '/var/log';
 
-/**
- * The command with which systemd units and the other site call `cfha sites`. The former name `cfha global` is used
- * because older versions of cfha accept it too.
- */
+/** The words with which another host calls `cfha sites`. The login of a site with cfha 1.3.0 admits no others. */
 export const remoteCommand = ['cfha', 'global'] as const;
 
-/**
- * With this environment variable, `cfha sites status` reports only its own site, and asks no other host. A command-line
- * option cannot be used, because older versions of cfha refuse unknown options.
- */
+/** Without this environment variable, a site with cfha 1.3.0 would ask further hosts before it sends its report. */
 export const ownStatusVariable = 'CFHA_OWN_STATUS';
 
 /**

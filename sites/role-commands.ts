@@ -1,4 +1,4 @@
-// The commands that change the role of a site: `cfha sites rejoin`, `failover`, `confirm-off` and `switchover`.
+// The commands that change the role of a site: `cfha rejoin`, `failover`, `confirm-off` and `switchover`.
 // This file also has the internal commands that the other site calls over ssh.
 import { parseBackupDescription, receiveBackup, prepareBackupFolder } from './commands/failback-folder.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
@@ -37,10 +37,10 @@ type SiteWork = (site: Site) => Promise<number>;
 /** Wraps `work` so that it runs with the site's lock. The watch neither takes over nor repairs meanwhile. */
 export function wrapWithSiteLock(name: string, work: SiteWork): SiteWork {
   return async (site) => {
-    let lock = await waitForSiteLock(`cfha sites ${name}`);
+    let lock = await waitForSiteLock(`cfha ${name}`);
     while ('holder' in lock && name === 'rejoin' && (await isAutomaticRejoinRunning(site))) {
       site.log(['INFO', `Waiting for the automatic rejoin: journalctl -u ${rejoinUnitName}`]);
-      lock = await waitForSiteLock(`cfha sites ${name}`);
+      lock = await waitForSiteLock(`cfha ${name}`);
     }
     if ('holder' in lock) {
       site.log([
@@ -77,7 +77,7 @@ export function rejoinCommand(
   return changeRole({ plan: (site) => planSiteRejoin(site, options.clone), work }, options, terminal);
 }
 
-/** Runs `cfha sites failover`, or with `offHost` `cfha sites confirm-off`. */
+/** Runs `cfha failover`, or with `offHost` `cfha confirm-off`. */
 export function failoverCommand(options: SiteChangeOptions & FailoverRequest, terminal: SiteTerminal): Promise<number> {
   const name = options.offHost === undefined ? 'failover' : 'confirm-off';
   const promote = wrapWithSiteLock(name, (site) => failOverToSite(site, options, terminal.stopping));

@@ -15,7 +15,8 @@ export function describeFailover(facts: Facts, options: FailoverOptions): Plan &
   const refused = findFailoverObstacle(facts, options);
   if (refused !== undefined) return { refused };
   const { hosts, site, other, timeline, reports } = facts;
-  const [here, there] = [hosts[site], hosts[findOtherSite(site)]];
+  const here = hosts[site];
+  const there = hosts[findOtherSite(site)];
   const accepted = findFailoverObstacle(facts, { ...options, acceptLoss: false });
   const warnings = [...describeLostChanges(facts, options)];
   if (accepted !== undefined) warnings.push(`--accept-loss overrides this refusal: ${accepted}`);

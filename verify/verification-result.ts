@@ -1,4 +1,4 @@
-// The result of `cfha verify` or `cfha sites verify`, from which all reports are generated.
+// The result of `cfha verify` or `cfha verify`, from which all reports are generated.
 import type { DrillResult } from './drills/result.ts';
 import type { Severity } from '../status/judge/condition.ts';
 import { listFindings, type RatedVerdict } from '../status/judge/severity.ts';

@@ -5,15 +5,12 @@ import { remedies } from '../../agent/remedies.ts';
 import { messageTexts, sharedMessages, type MessageText } from '../../region/messages.ts';
 import { feedFindings, sharedFeedFindings } from '../../feed/rules/finding-codes.ts';
 import { healthReasons, sharedHealthReasons } from '../../serve/reasons.ts';
-import { getOwn } from '../../lib/own-property.ts';
 import { maintenanceAdvice, sharedAdvice } from '../../maintenance/rules/advice-codes.ts';
 import { siteProblems } from '../../meta/status/site-problems.ts';
 import { statusCodes } from '../../meta/status/codes.ts';
 import type { CodeText } from '../../meta/status/declaration.ts';
 import { fillPlaceholders, type DocumentedMessage } from '../../explain/documented-message.ts';
-import { pairChecks } from '../../verify/sites/checks.ts';
 import { inspectionCodes } from '../../meta/status/inspection.ts';
-import { pairCheckFaults, type FaultsByCode } from './check-faults.ts';
 
 export type Meaning = Pick<DocumentedMessage, 'code' | 'text' | 'remedy'>;
 export type Catalogue = Pick<DocumentedMessage, 'program' | 'page'> & {
@@ -24,13 +21,6 @@ export type Catalogue = Pick<DocumentedMessage, 'program' | 'page'> & {
 
 function listProblems(problems: Readonly<Record<string, CodeText>>): readonly Meaning[] {
   return Object.entries(problems).map(([code, { text, remedy }]) => ({ code, text, remedy }));
-}
-
-function listChecks(
-  checks: readonly Readonly<{ code: string; says: string; remedy: string }>[],
-  faults: FaultsByCode,
-): readonly Meaning[] {
-  return checks.map(({ code, says, remedy }) => ({ code, text: getOwn(faults, code) ?? `expected: ${says}`, remedy }));
 }
 
 function listAgentMessages(): readonly Meaning[] {
@@ -62,7 +52,7 @@ export const catalogues = {
     page: messagesPage,
     meanings: listProblems(statusCodes),
   },
-  'sites-status': { program: 'cfha sites status', page: messagesPage, meanings: listProblems(siteProblems) },
+  'sites-status': { program: 'cfha status', page: messagesPage, meanings: listProblems(siteProblems) },
   bootstrap: {
     program: 'cfha bootstrap',
     page: messagesPage,
@@ -73,11 +63,7 @@ export const catalogues = {
     program: 'cfha verify',
     page: 'docs/reference/checks.md',
     meanings: listProblems(inspectionCodes),
-  },
-  'sites-verify': {
-    program: 'cfha sites verify',
-    page: messagesPage,
-    meanings: listChecks(pairChecks, pairCheckFaults),
+    shared: ['PASSFILE_UNUSABLE'],
   },
   health: {
     program: 'the health endpoint',

@@ -24,10 +24,9 @@ export const confirmOffDeclaration = declareCommand({
   ],
   forPair: {
     takes: ['accept-loss'],
-    run: async ({ node, acceptLoss, ...options }, pair, { output }) => {
-      const { confirmSiteOff } = await import('../pair/roles.ts');
-      return confirmSiteOff(pair, { ...options, lost: node, acceptLoss }, output);
-    },
+    isDefaultOnSite: true,
+    run: async ({ node: lost, ...options }, pair, context) =>
+      (await import('../pair/roles.ts')).confirmSiteOff(pair, { ...options, lost }, context),
   },
   run: async ({ acceptLoss, ...options }, { terminal }) => {
     if (acceptLoss) {

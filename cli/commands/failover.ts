@@ -22,14 +22,14 @@ export const failoverDeclaration = declareCommand({
   ],
   forPair: {
     takes: ['to', 'accept-loss'],
-    run: async ({ to: name, acceptLoss, ...options }, pair, { output }) => {
+    isDefaultOnSite: true,
+    run: async ({ to: name, acceptLoss, ...options }, pair, context) => {
       if (acceptLoss !== undefined && acceptLoss !== 'all')
         throw new OperationalError(
           '--accept-loss: a pair takes only "all", because it cannot count the WAL of a lost site',
         );
       const { changeSiteRole } = await import('../pair/roles.ts');
-      const loss = acceptLoss === undefined ? [] : ['--accept-loss'];
-      return changeSiteRole(pair, { ...options, name, words: ['failover', ...loss] }, output);
+      return changeSiteRole(pair, { ...options, verb: 'failover', name, acceptLoss: acceptLoss === 'all' }, context);
     },
   },
   run: async ({ to, acceptLoss, ...options }, { terminal }) => {

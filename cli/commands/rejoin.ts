@@ -22,10 +22,9 @@ export const rejoinDeclaration = declareCommand({
   ],
   forPair: {
     takes: ['clone', 'accept-loss'],
-    run: async ({ node: name, clone, ...options }, pair, { output }) => {
-      const { changeSiteRole } = await import('../pair/roles.ts');
-      return changeSiteRole(pair, { ...options, name, words: ['rejoin', ...(clone ? ['--clone'] : [])] }, output);
-    },
+    isDefaultOnSite: true,
+    run: async ({ node: name, ...options }, pair, context) =>
+      (await import('../pair/roles.ts')).changeSiteRole(pair, { ...options, verb: 'rejoin', name }, context),
   },
   run: async ({ node, rewind, clone, ...options }, { terminal }) => {
     if (rewind && clone) {

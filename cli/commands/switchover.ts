@@ -59,15 +59,9 @@ export const switchoverDeclaration = declareCommand({
   resolveTimes: ({ at }) => (at === undefined ? {} : { at: resolveStartTime(at) }),
   forPair: {
     takes: ['to', 'force', 'accept-loss', 'wait-for-transactions'],
-    run: async ({ to: name, waitForTransactions: seconds, force, ...options }, pair, { output }) => {
-      const { changeSiteRole } = await import('../pair/roles.ts');
-      const wait = seconds === undefined ? [] : [`--wait-for-transactions=${seconds}s`];
-      return changeSiteRole(
-        pair,
-        { ...options, name, words: ['switchover', ...wait, ...(force === true ? ['--force'] : [])] },
-        output,
-      );
-    },
+    isDefaultOnSite: true,
+    run: async ({ to: name, ...options }, pair, context) =>
+      (await import('../pair/roles.ts')).changeSiteRole(pair, { ...options, verb: 'switchover', name }, context),
   },
   run: async ({ to, force, at, cancel, scheduled, toPreferred, resumePoolers, ...options }, { terminal }) => {
     if (resumePoolers === true) {

@@ -25,6 +25,9 @@ export const verifyDeclaration = declareCommand({
     ...drillOptions,
     cib: declareText('Check this saved CIB, without a cluster'),
     resource: resourceOption,
+    passfile: declareText(
+      'For a pair: password file for the drills; default: the sites file, database.passfile, ~/.pgpass',
+    ),
   },
   examples: [
     ['cfha verify region.yaml --static', 'check all nodes, and compare them with the file'],
@@ -41,11 +44,11 @@ export const verifyDeclaration = declareCommand({
   note: 'All drills: docs/operate/verify.md; all checks: docs/reference/checks.md',
   needsRegion: ({ cib }) => cib === undefined,
   forPair: {
-    takes: Object.keys({ ...staticAndReportOptions, ...drillOptions }),
+    takes: [...Object.keys({ ...staticAndReportOptions, ...drillOptions }), 'passfile'],
+    isDefaultOnSite: true,
     run: async (options, pair, { terminal }) => {
       const { verifyDescribedPair } = await import('../pair/verify.ts');
-      const ofPair = { config: pair.file, passfile: undefined, ...readDrillChoice(options) };
-      return verifyDescribedPair(pair, { ...options, ...ofPair }, terminal());
+      return verifyDescribedPair(pair, { ...options, config: pair.file, ...readDrillChoice(options) }, terminal());
     },
   },
   run: async (options, { terminal, output }) =>

@@ -32,14 +32,12 @@ function expectPairServed({ node, command: { forPair }, args, file }: PairCall):
     throw new OperationalError(`${file} describes a pair of sites, for which ${node.name} has no --${refused}`);
 }
 
-function describeUnserved({ name, word }: CommandNode, file: string): string {
-  const find = (wanted: string) => listCommands(program).find((one) => one.name === wanted)?.command;
-  if (name.startsWith('cfha sites ')) {
-    const isServed = find(`cfha ${word}`)?.forPair !== undefined;
-    return `${file} is a sites file, but --config of ${name} takes the global.yaml of its host${isServed ? `: use cfha ${word}` : ''}`;
-  }
+function describeUnserved({ name }: CommandNode, file: string): string {
+  if (name.startsWith('cfha sites '))
+    return `${file} is a sites file, but --config of ${name} takes the global.yaml of its host`;
   const sibling = name.replace('cfha', 'cfha sites');
-  return `${file} describes a pair of sites, and ${name} does not serve pairs${find(sibling) === undefined ? '' : `: see ${sibling} --help`}`;
+  const hasSibling = listCommands(program).some((one) => one.name === sibling && one.command !== undefined);
+  return `${file} describes a pair of sites, and ${name} does not serve pairs${hasSibling ? `: see ${sibling} --help` : ''}`;
 }
 
 async function runServedCall({ command, values, file, nodeArgs }: PairCall, context: CommandContext): Promise<number> {

@@ -2,11 +2,10 @@
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { openNodeRelay } from '../../lib/host/relay/node-relay.ts';
 import { getLocalDialogue, surviveWriteErrors, type Output } from '../../lib/host/terminal.ts';
-import { listPairServers, type DescribedPair } from '../../sites/remote/described-pair.ts';
+import { findOwnPairSite, listPairServers, type DescribedPair } from '../../sites/remote/described-pair.ts';
 import { chooseSiteHost } from '../../sites/remote/host-choice.ts';
 import { querySiteReports, withSites } from '../../sites/remote/site-reports.ts';
-import type { PairStatus } from '../../sites/rules/pair-status.ts';
-import type { SiteReport } from '../../sites/status/pair-report.ts';
+import type { SiteReport, SiteView } from '../../sites/status/judge/site-view.ts';
 import type { PreferredRole } from '../declaration.ts';
 
 type SiteRequest = Readonly<{
@@ -15,8 +14,8 @@ type SiteRequest = Readonly<{
   role: PreferredRole;
   args: readonly string[];
   timeout?: number | undefined;
-  /** Returns an exit code if the reports make the command needless or impossible. */
-  settle?: (chosen: PairStatus, reports: readonly SiteReport[]) => number | undefined;
+  /** Returns an exit code if the reports make the relay needless or impossible. */
+  settle?: (chosen: SiteView, reports: readonly SiteReport[]) => Promise<number> | number | undefined;
 }>;
 
 /** Returns the command's exit code on the site; 1 if no site answers, or if the connection is lost. */
@@ -51,8 +50,12 @@ export async function relayToSite(pair: DescribedPair, request: SiteRequest, out
 export const describeSilentSites = (reports: readonly SiteReport[]): string =>
   reports.flatMap((one) => ('silent' in one ? `${one.host}: ${one.silent}` : [])).join('; ');
 
-export function reportUnreached({ name }: DescribedPair, problem: string, { err }: Output): 1 {
-  err(`cfha: the command has not reached its site of pair ${name}, and nothing was changed: ${problem}\n`);
+export function reportUnreached(pair: DescribedPair, problem: string, { err }: Output): 1 {
+  // The key of a site may permit only the calls between the sites.
+  const remedy = findOwnPairSite(pair) === undefined ? '' : '. Run the command on that site';
+  err(
+    `cfha: the command has not reached its site of pair ${pair.name}, and nothing was changed: ${problem}${remedy}\n`,
+  );
   return 1;
 }
 

@@ -6,11 +6,12 @@ import type { Output } from '../../lib/host/terminal.ts';
 import { askVersionRefusal } from '../../lib/postgres/known-version.ts';
 import { readHostConfig } from '../../sites/config/site.ts';
 import { configFile } from '../../sites/config/site-name.ts';
-import type { ParsedCall } from '../command-tree.ts';
 
 /** Prints the refusal, and returns true. The command itself reports an invalid configuration. */
-export async function refusesSiteVersion({ values }: ParsedCall, output: Output): Promise<boolean> {
-  const { config = configFile, json = false } = values as { config?: string; json?: boolean };
+export async function refusesSiteVersion(
+  { config = configFile, json = false }: Readonly<{ config?: string; json?: boolean }>,
+  output: Output,
+): Promise<boolean> {
   const found = readHostConfig(config, { readsSecret: false });
   const refused = 'problems' in found ? undefined : await askVersionRefusal(createSpawnExec(), found.spec.postgres);
   if (refused !== undefined) printPlan({ refused }, json, output);

@@ -1,5 +1,5 @@
-// cfha sites verify with a sites file: the paths come from the global.yaml of a site, and the password from the sites
-// file.
+// cfha verify for a pair. With a sites file, the paths come from the global.yaml of a site, and the password from the
+// sites file.
 import { dirname, resolve } from 'node:path';
 import { readOrPrintProblems } from '../../region/file/file-without-passwords.ts';
 import { parseSitesFile, type SitesFile } from '../../sites/bootstrap/sites-file.ts';
@@ -15,7 +15,7 @@ export async function verifyDescribedPair(
   options: VerifyPairCommandOptions,
   terminal: DrillTerminal,
 ): Promise<number> {
-  if (options.list) return verifyPairCommand(options, terminal);
+  if (options.list || pair.keys === undefined) return verifyPairCommand(options, terminal);
   const needsPassword = !options.static && options.passfile === undefined;
   const parse = (text: string) => parseSitesFile(text, dirname(resolve(pair.file)));
   const file = needsPassword ? readOrPrintProblems<SitesFile>(pair.file, terminal, parse) : { passwords: undefined };

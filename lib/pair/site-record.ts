@@ -37,7 +37,7 @@ export type SiteSummary = {
   readonly problems: readonly SiteProblem[];
   readonly backups?: RegionRecord['backups'];
   readonly events?: readonly SiteEvent[];
-  /** The status with the keys of a region's; missing if the recorder is of cfha 1.1.0 or before. */
+  /** The status with the keys of a region's. */
   readonly status?: { readonly conditions: readonly { readonly name: string; readonly state: string }[] };
   /**
    * The last epoch in which this site was the primary. The epoch is a number that rises each time the right to accept

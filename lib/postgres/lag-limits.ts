@@ -26,13 +26,13 @@ export const lagLimits = {
    * end.
    */
   stalledStorage: 16 * megabyte,
-  /** `cfha sites switchover` refuses a greater lag, because clients wait until the standby has received this WAL. */
+  /** `cfha switchover` refuses a greater lag, because clients wait until the standby has received this WAL. */
   siteSwitchover: 16 * megabyte,
   /** A major upgrade waits for a smaller lag, because the standby must replay this WAL while the primary shuts down. */
   upgrade: 16 * megabyte,
   /** `cfha cutover` refuses a greater lag, because its replay would be downtime. */
   cutover: 256 * megabyte,
-  /** The check `LAG` of `cfha sites verify`: a failover to the other site would lose a whole segment. */
+  /** The check `LAG` of `cfha verify`: a failover to the other site would lose a whole segment. */
   siteCheck: 16 * megabyte,
   /** The default of `postgres.replication.max_lag`: no standby is promoted unasked if it is known to lack more. */
   asynchronousLoss: 16 * megabyte,

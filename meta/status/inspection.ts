@@ -85,7 +85,7 @@ export const inspectionCodes = {
     diagnosis: 'writing',
   },
   VERSIONS_DIFFER: {
-    text: 'the nodes have different versions of the resource agent, or of a program of the cluster',
+    text: 'the nodes have different versions of cfha, or of a program of the cluster',
     remedy:
       'update the node with the older version, or all nodes in turn: cfha update REGION.yaml --command COMMAND; versions should differ only during an update',
     source: `${trento}: identical versions and files on all nodes`,
@@ -95,13 +95,18 @@ export const inspectionCodes = {
     remedy: 'install the newest of these versions on all nodes: cfha update REGION.yaml --command COMMAND',
     source: 'a standby must be able to replay the primary’s WAL',
   },
+  WITNESSES_MISSING: {
+    text: 'a pair of sites has no witnesses, so both sites can be primaries after a partition',
+    remedy: 'add witnesses to the sites file, and open witnesses.port (5480) on them and on both sites',
+    source: 'docs/concepts/split-brain.md',
+  },
   BOOT_UNITS_WRONG: {
-    text: 'corosync, pacemaker or pcsd does not start at boot, or the distribution’s own PostgreSQL unit does',
+    text: 'corosync, pacemaker, pcsd or the watch of a site does not start at boot, or the distribution’s own PostgreSQL unit does',
     remedy: 'enable the units of the cluster, and disable that of PostgreSQL',
     source: 'docs/build/bootstrap.md',
   },
   STARTED_ELSEWHERE: {
-    text: 'a systemd unit, Debian’s start.conf or a cron job can start PostgreSQL outside the cluster',
+    text: 'a systemd unit, Debian’s start.conf or a cron job can start PostgreSQL outside the cluster, or on a site without its start check',
     remedy:
       'systemctl disable UNIT (without --now while its server is in use); write manual into start.conf; remove the cron job',
     source: 'ClusterLabs/PAF#127: Pacemaker mistakes a server that started before the cluster for the primary',

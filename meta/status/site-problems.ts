@@ -1,5 +1,5 @@
 // The problem codes of a pair: two sites that fail over to each other without Pacemaker. Each code has a meaning and a
-// remedy. `cfha sites status` and the HTTP health endpoint of a site report these problems. A site may accept clients
+// remedy. `cfha status` and the HTTP health endpoint of a site report these problems. A site may accept clients
 // only while it holds a lease, which third hosts (witnesses) grant for a limited time.
 import type { SiteProblemDeclaration } from './declaration.ts';
 
@@ -7,7 +7,7 @@ export const siteProblems = {
   GATE_CLOSED: {
     text: 'a site runs a primary, but its packet filter (gate) is closed, so clients cannot reach that server',
     remedy:
-      'Run `cfha sites status` on that site, which names the cause. Either the site lacks the lease (the right to accept clients), or the other site has acquired a newer lease, or `cfha sites watch` has stopped.',
+      'Run `cfha status` on that site, which names the cause. Either the site lacks the lease (the right to accept clients), or the other site has acquired a newer lease, or `cfha sites watch` has stopped.',
     alert: { seconds: 30, drill: 'systemctl stop cfha-global-watch on the primary of a pair with witnesses' },
   },
   PORT_UNREACHABLE: {
@@ -19,7 +19,7 @@ export const siteProblems = {
   OTHER_SITE_SILENT: {
     text: 'a site gets no answer from PostgreSQL on the other site',
     remedy:
-      'Run `cfha sites status` on both sites. Repair the link between the sites, or run `cfha sites rejoin` on a site that has come back. A rejoin discards the commits that only that site has: [keep them](sites/sites-loss.md) first.',
+      'Run `cfha status` on both sites. Repair the link between the sites, or run `cfha rejoin SITE` on a site that has come back. A rejoin discards the commits that only that site has: [keep them](sites/sites-loss.md) first.',
     alert: { seconds: 30, drill: 'stop PostgreSQL on the standby' },
   },
   WATCH_STOPPED: {
@@ -48,7 +48,7 @@ export const siteProblems = {
   },
   GATE_UNUSABLE: {
     text: 'a site could not admit its clients after a takeover, because nft or the service cfha-global-guard does not work there',
-    remedy: 'Run `cfha sites status` on that site, which names the cause. `cfha sites install` restores the service.',
+    remedy: 'Run `cfha status` on that site, which names the cause. `cfha sites install` restores the service.',
     alert: { seconds: 30, drill: 'stop cfha-global-watch and cfha-global-guard on the standby' },
   },
   SITE_PAUSED: {
@@ -64,8 +64,8 @@ export const siteProblems = {
   FAILBACK_PENDING: {
     text: 'the second site is the primary, and without `failover.rejoin` the first site is never promoted automatically',
     remedy:
-      'Run `cfha sites rejoin`, then `cfha sites switchover`, on the first site. A rejoin discards the commits that only that site has: [keep them](sites/sites-loss.md) first.',
-    alert: { seconds: 60, drill: 'cfha sites switchover on the second site' },
+      'Run `cfha rejoin SITE` for the first site, then `cfha switchover`. A rejoin discards the commits that only that site has: [keep them](sites/sites-loss.md) first.',
+    alert: { seconds: 60, drill: 'cfha switchover on the second site' },
   },
   SITE_ARCHIVE: {
     text: 'the WAL archive of a site, or its copy on the other site, needs repair',
@@ -75,7 +75,7 @@ export const siteProblems = {
   },
   SITE_STATUS_MISSING: {
     text: 'the HTTP health endpoint of a site gets no status of the pair',
-    remedy: 'Run `systemctl status cfha-site-status` and `cfha sites status` on that site.',
+    remedy: 'Run `systemctl status cfha-site-status` and `cfha status` on that site.',
     alert: { seconds: 30, drill: 'systemctl stop cfha-site-status' },
   },
 } as const satisfies Readonly<Record<string, SiteProblemDeclaration>>;

@@ -77,16 +77,12 @@ const sections: Readonly<Record<Owner, Section>> = {
   ),
   'sites-status': createSection(
     'Problems of a pair of sites',
-    '`cfha sites status --both` and the [endpoint of a site](sites/sites-operate.md) report these problems.',
+    '`cfha status` and the [endpoint of a site](sites/sites-operate.md) report these problems.',
   ),
   bootstrap: formatBootstrapSection,
   verify: createSection(
     'Checks of cfha verify',
     '`cfha verify` and `cfha diagnose` report these beside the codes of the status. [The table of checks](reference/checks.md) has their sources.',
-  ),
-  'sites-verify': createSection(
-    'Checks of cfha sites verify',
-    'Each of these faults endangers a failover of a [pair of sites](sites/sites.md).',
   ),
   health: createSection(
     'Reasons of the health endpoint',

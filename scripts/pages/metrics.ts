@@ -84,7 +84,7 @@ No label changes its value at a failover, so each series continues. An unknown v
 ${formatTable(['metric', 'meaning'], metricRows)}
 ## Alerts
 
-The first step is always \`cfha status\` on a node of the region, or \`cfha sites status\` for a pair: it names the cause and the command. The last column shows how to trigger the alert in a test region.
+The first step is always \`cfha status\` on a node of the region, or on a site of a pair: it names the cause and the command. The last column shows how to trigger the alert in a test region.
 
 ${formatMetricAlerts()}
 ### Problems of a region
@@ -111,7 +111,9 @@ const lossTemplate = (when: string): string => (when.includes('cfha_discarded_co
 
 function describeFirstStep(code: string | undefined): string {
   if (code === undefined) return 'Run cfha status and cfha history, with the region file or the sites file';
-  const command = Object.hasOwn(siteProblems, code) ? 'cfha sites status' : 'cfha status on a node of the region';
+  const command = Object.hasOwn(siteProblems, code)
+    ? 'cfha status with the sites file'
+    : 'cfha status on a node of the region';
   return `Run ${command}. The remedy: cfha explain ${code}`;
 }
 

@@ -104,7 +104,7 @@ function judgeSite(site: SiteSummary, own: NodeStatus): Verdict {
     answer('Lost on a failure now', site.lossBytes === null ? 'unknown' : `${formatSize(site.lossBytes)} of WAL`),
     answer('Failover works', site.isFailoverReady && own.server.failure === null ? 'yes' : 'no'),
     ...warnings,
-    answer('To do', site.todo ?? (verdict.tone === 'good' ? 'nothing' : 'cfha sites status, on both sites')),
+    answer('To do', site.todo ?? (verdict.tone === 'good' ? 'nothing' : 'cfha status, on both sites')),
   ];
   return { ...verdict, answers };
 }

@@ -79,7 +79,7 @@ async function openSiteArchive(site: Site): Promise<SiteArchive | undefined> {
   try {
     return { ...site, archive, data: postgres.data, isWritable: await probeOwnArchive(archive.write, site) };
   } catch (error) {
-    // The error prevents the inspection. Unless the error is recorded, `cfha sites status` would keep showing the
+    // The error prevents the inspection. Unless the error is recorded, `cfha status` would keep showing the
     // previous findings.
     recordArchiveRemedies([describeError(error)]);
     throw error;

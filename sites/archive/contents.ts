@@ -29,7 +29,8 @@ export function readArchiveContents(directory: string): ArchiveContents | Unread
   if (!exists(join(directory, markFileName)))
     return { directory, problem: `no ${markFileName}: not mounted, not readable, or nothing has been archived yet` };
   try {
-    const [{ systemId }, listing] = [readArchiveMark(nodeFileSystem, directory), listArchive(directory)];
+    const { systemId } = readArchiveMark(nodeFileSystem, directory);
+    const listing = listArchive(directory);
     const segmentBytes = findSegmentBytes(directory, listing);
     return { directory, systemId, segmentBytes, listing, catalog: readBackupCatalog(directory) };
   } catch (error) {

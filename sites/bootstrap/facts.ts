@@ -2,13 +2,7 @@
 // state of the pair on each host.
 import { getOwn } from '../../lib/own-property.ts';
 import { getHostFacts, type Facts, type HostFacts } from '../../bootstrap/look/facts.ts';
-import type { PairStatus } from '../rules/pair-status.ts';
-
-/** The fields of `cfha sites status --json` that bootstrap reads. */
-type SiteStatus = Pick<PairStatus, 'evidence' | 'todo' | 'lag' | 'lease' | 'watch' | 'guard'> & {
-  readonly here: { readonly gate: string; readonly epoch: number };
-  readonly witnesses?: { readonly answer: number; readonly of: number };
-};
+import type { SiteView } from '../status/judge/site-view.ts';
 
 /** The state of the pair on one member, which is a site or a witness. */
 export type MemberFacts = {
@@ -17,7 +11,7 @@ export type MemberFacts = {
   /** The addresses of the sites in this host's witness.json; empty if the host has no such file. */
   readonly votesFor: readonly string[];
   /** Undefined if the site is not installed, or its status cannot be read. */
-  readonly status: SiteStatus | undefined;
+  readonly status: SiteView | undefined;
   /** The last epoch in which this site streamed as a standby; undefined if the site has never saved a state. */
   readonly followedEpoch: number | undefined;
   /** Whether the data directory has standby.signal, and no interrupted pg_rewind has left it inconsistent. */

@@ -6,6 +6,7 @@ import { exists, readText } from '../../lib/host/files/disk.ts';
 import { execAs, findUser } from '../../lib/host/identity.ts';
 import { defineNodeCall } from '../../lib/host/node-calls/call.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
+import { parseJson } from '../../lib/json.ts';
 import { executablePath } from '../../meta/executable-path.ts';
 import { configFile } from '../config/site-name.ts';
 import { ownStatusVariable, rewindMarkFile, stateFile, witnessFile } from '../paths.ts';
@@ -13,7 +14,7 @@ import { isOwnKeyLine } from './login-key.ts';
 import { installationRecordPath, siteKeyPath } from './paths.ts';
 
 const siteAnswerSchema = z.object({
-  /** The output of `cfha sites status --json`. */
+  /** The site's report, as `parseStatus` reads it. */
   status: z.string().optional(),
   state: z.string().optional(),
   isRewinding: z.boolean(),
@@ -28,6 +29,8 @@ const memberAnswerSchema = z.object({
   site: siteAnswerSchema.optional(),
 });
 export type MemberAnswer = z.infer<typeof memberAnswerSchema>;
+
+const witnessSitesSchema = z.object({ first: z.string(), second: z.string() });
 
 /** Returns undefined only if the file is missing. */
 const readStart = (file: string, bytes: number): string | undefined =>
@@ -65,7 +68,8 @@ export const memberLookCall = defineNodeCall({
       request.login === undefined ? undefined : readSite(exec, request.login),
     ]);
     // witness.json contains a secret key, so only the sites' addresses leave the host.
-    const votesFor = readText(witnessFile)?.match(/(?<=^ *"(?:first|second)": ")[\d.]+(?=",?$)/gm) ?? [];
-    return { look, config: readStart(configFile, 65_536), votesFor: [...votesFor], site };
+    const witness = witnessSitesSchema.safeParse(parseJson(readText(witnessFile))).data;
+    const votesFor = witness === undefined ? [] : [witness.first, witness.second];
+    return { look, config: readStart(configFile, 65_536), votesFor, site };
   },
 });

@@ -32,7 +32,7 @@ export const archiveFolderCall = defineNodeCall({
 });
 
 /**
- * `cfha sites rejoin` takes a base backup if the site has no data. The same command would rewind existing data, so this
+ * `cfha rejoin` takes a base backup if the site has no data. The same command would rewind existing data, so this
  * call first checks again that there are none.
  */
 export const cloneSiteCall = defineNodeCall({

@@ -8,6 +8,7 @@ import { describePendingSettings } from '../../bootstrap/server/goals.ts';
 import { siteNames } from '../config/site-name.ts';
 import { lockFile } from '../paths.ts';
 import { startsThroughCheck } from '../rules/host-files.ts';
+import { describeObstacle, judgeSiteAlone } from '../status/judge/judgement.ts';
 import type { PairContext } from './context.ts';
 import { getMember, lacksData, listPrimaries, type PairFacts } from './facts.ts';
 import { serviceUnit } from './paths.ts';
@@ -95,7 +96,7 @@ export function buildStandbyRunningGoal(context: PairContext): Goal<PairFacts> {
         startsAsStandby
           ? `${name}: the standby is stopped`
           : warnOfRejoin(
-              `${name}: PostgreSQL is stopped, and is no standby; if the other site is the primary, run cfha sites rejoin on ${name}`,
+              `${name}: PostgreSQL is stopped, and is no standby; if the other site is the primary, run cfha rejoin ${name} on ${name}`,
             ),
       ),
     commands: (facts) =>
@@ -147,8 +148,9 @@ export function buildStreamEncryptedGoals(context: PairContext): Goal<PairFacts>
 
 function listHealthProblems(facts: PairFacts, name: string): string[] {
   const { status, server, followedEpoch } = getMember(facts, name);
-  if (status === undefined) return ['cfha sites status does not answer'];
-  if (status.todo !== 'nothing') return [`cfha sites status advises: ${status.todo}`];
+  if (status === undefined) return ['the site reports no status'];
+  const advice = describeObstacle(judgeSiteAlone(status));
+  if (advice !== undefined) return [`cfha status advises: ${advice}`];
   const { witnesses, here } = status;
   const isStandby = server.state === 'standby';
   const epochs = listPrimaries(facts).map((primary) => getMember(facts, primary).status?.here.epoch);

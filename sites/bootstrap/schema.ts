@@ -82,7 +82,7 @@ const needsArchiveText = 'the key archive must name the mount points';
 /** Keys that a sites file must not have, each with the reason that the error message gives. */
 const reasonsByRefusedKey: Readonly<Record<string, string>> = {
   fencing:
-    'only the power drills of cfha sites verify use a fence device, so add this key to the copy of global.yaml from which they run',
+    'only the power drills of cfha verify use a fence device, so add this key to the copy of global.yaml from which they run',
   'postgres.archive': 'a pair has the key archive, beside postgres',
   'postgres.source.clone.follow': 'only a region can follow its source',
   'postgres.source.backup': 'a pair cannot be built from a backup; run cfha backup restore, and use in_place',

@@ -143,7 +143,7 @@ export const formatConfigHeader = ({ pair }: SitesFileKeys): string =>
 
 /**
  * Returns the content of global.yaml for both sites. The key `fencing` is left out, because only the power-cut tests of
- * `cfha sites verify` use it.
+ * `cfha verify` use it.
  */
 export function formatPairConfig(spec: PairRegionSpec, layout: NodeLayout): string {
   const { first, second, postgres, failover, gate, failback, witnesses, ssh, site_login: login } = spec.keys;

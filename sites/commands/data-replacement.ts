@@ -23,6 +23,7 @@ import { calculateNextEpoch } from '../lease/majority.ts';
 import type { Site } from '../config/site.ts';
 import { noLoss } from '../rules/loss/bound.ts';
 import { recordPromotion } from '../site/promotion-record.ts';
+import { nameSiteCommands } from '../rules/advised-commands.ts';
 
 /** Whether this site's PostgreSQL is a standby that streams from the other site. */
 export async function isStreaming(site: Site): Promise<boolean> {
@@ -61,7 +62,7 @@ export async function confirmStreamingAndRemoveOldData(site: Site): Promise<0 | 
   const kept = asServiceUser(site.user, () => exists(old)) ? `; the old data are in ${old}` : '';
   site.log([
     'ERROR',
-    `The database does not stream from the other site: ${cause}${kept}. If these data cannot follow the primary, run cfha sites rejoin --clone`,
+    `The database does not stream from the other site: ${cause}${kept}. If these data cannot follow the primary, run ${nameSiteCommands(site.spec[site.site]).rejoin} --clone`,
   ]);
   return 1;
 }
@@ -110,7 +111,7 @@ export async function runPrimaryInitialize(site: Site, facts: Facts, backup: Fai
   if (!(await acquireNextEpoch(site, facts))) {
     site.log([
       'ERROR',
-      'The next epoch (turn as the primary) was not granted to this site, and its database is stopped: cfha sites status shows which witnesses answer. Then run the job again',
+      'The next epoch (turn as the primary) was not granted to this site, and its database is stopped: cfha status shows which witnesses answer. Then run the job again',
     ]);
     return 1;
   }
@@ -128,7 +129,7 @@ export async function runPrimaryInitialize(site: Site, facts: Facts, backup: Fai
   if (facts.needsConfirmation === true)
     site.log([
       'WARNING',
-      `PostgreSQL's port stays closed to clients until the other site is a standby. To open it now, run cfha sites confirm-off ${facts.hosts.second}`,
+      `PostgreSQL's port stays closed to clients until the other site is a standby. To open it now, run cfha confirm-off ${facts.hosts.second}`,
     ]);
   return 0;
 }

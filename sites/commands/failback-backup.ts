@@ -21,6 +21,7 @@ import { siteCallArgv, type BackupCall } from '../login/calls.ts';
 import type { Site } from '../config/site.ts';
 import { removeStandbyFiles } from './standby-files.ts';
 import { warnOfRejoin } from '../rules/loss/rejoin-warning.ts';
+import { nameSiteCommands } from '../rules/advised-commands.ts';
 
 const daySeconds = 86_400;
 
@@ -45,10 +46,11 @@ async function runReceiveBackup(site: Site, call: BackupCall, inputFile?: number
 export async function requireBackupSpace(site: Site): Promise<number> {
   const { data } = buildDataPaths(site.spec.postgres.data);
   const parent = dirname(data);
+  const first = nameSiteCommands(site.spec.first);
   if (hasVolumes(data, site.user))
     throw new OperationalError(
       warnOfRejoin(
-        `${data} has tablespaces or a link as pg_wal, which this failback cannot send. Run cfha sites rejoin on the first site, then cfha sites switchover`,
+        `${data} has tablespaces or a link as pg_wal, which this failback cannot send. Run ${first.rejoin}, then ${first.switchover}, on the first site`,
       ),
     );
   // du exits with an error if PostgreSQL removes a file while du runs, but the printed size is still usable.

@@ -1,12 +1,12 @@
-// `cfha sites failover`: an administrator makes this standby or former primary the primary, because the other site is
-// lost. `cfha sites confirm-off` does the same, but refuses if it finds a sign that the other site still runs.
+// `cfha failover`: an administrator makes this standby or former primary the primary, because the other site is
+// lost. `cfha confirm-off` does the same, but refuses if it finds a sign that the other site still runs.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { canConnect } from '../../lib/host/network/port-probe.ts';
 import { parseJson } from '../../lib/json.ts';
 import { lookAtOwnServer, lookAtSite, findStandbyWalEnd } from '../site/site-facts.ts';
 import type { Facts } from '../rules/facts.ts';
-import type { PairStatus } from '../rules/pair-status.ts';
+import type { SiteView } from '../status/judge/site-view.ts';
 import {
   findConfirmationObstacle,
   findFailoverObstacle,
@@ -20,6 +20,7 @@ import { describeFailover } from '../role-plans.ts';
 import { readGateState } from '../gate/gate.ts';
 import type { Plan } from '../../lib/command/plan.ts';
 import { needsAcceptedLoss } from '../rules/loss/bound.ts';
+import { nameSiteCommands } from '../rules/advised-commands.ts';
 
 /**
  * How long the command tries to get the votes for a promotion, in seconds. The voters refuse until the other site's
@@ -88,7 +89,7 @@ async function promoteWhenGranted(site: Site, options: FailoverOptions, stopping
     ? logErrorAndReturnCode(site, 'Interrupted: no site was promoted', 130)
     : logErrorAndReturnCode(
         site,
-        `The next epoch (turn as the primary) was not granted to this site within ${epochWaitSeconds} s: cfha sites status shows which witnesses answer. Then run the same command again`,
+        `The next epoch (turn as the primary) was not granted to this site within ${epochWaitSeconds} s: ${nameSiteCommands(site.spec[site.site]).status} --verbose shows which witnesses answer. Then run the same command again`,
         1,
       );
 }
@@ -115,9 +116,9 @@ async function lookForSignsOfLife(site: Site): Promise<SignsOfLife> {
   return { isPostgresPortOpen, isSshPortOpen, reportsStopped: isReportedStopped(answer?.stdout) };
 }
 
-/** Whether the output of `cfha sites status --json` shows a stopped PostgreSQL and a port that is closed to clients. */
+/** Whether the other site's report shows a stopped PostgreSQL and a port that is closed to clients. */
 function isReportedStopped(status: string | undefined): boolean {
-  const { here } = (parseJson(status) ?? {}) as Partial<PairStatus>;
+  const { here } = (parseJson(status) ?? {}) as Partial<SiteView>;
   return here?.server === 'stopped' && here.gate === 'closed';
 }
 

@@ -9,7 +9,7 @@ import { isOwnAddress } from '../../lib/host/network/own-addresses.ts';
 import { createLogFile } from '../../lib/host/files/open-file.ts';
 import { installUnits, testFiles } from '../../lib/host/system-files/installation.ts';
 import { findOwnArchiveProblem } from '../archive/commands.ts';
-import { isGuardWorking, restartGuard, restartGuardBesideWatch } from '../gate/guard-unit.ts';
+import { isGuardWorking, restartGuard } from '../gate/guard-unit.ts';
 import { isOwnGateOpen } from '../gate/own-gate.ts';
 import { permitExtensions } from '../gate/permit.ts';
 import { writeInitialVoterRecord } from '../lease/voter-service.ts';
@@ -170,10 +170,10 @@ async function withNewGuard(
   if (name === undefined) return restartServices();
   const site = { ...options, site: name, user: await findServiceUser(options.spec, options.exec) };
   if (!isOwnGateOpen()) return restartServices().then(() => restartGuard(site));
-  await restartGuardBesideWatch(site);
+  await restartGuard(site);
   if (!(await waitUntil(() => isGuardWorking(), 20)))
     options.out('The guard does not work, so clients may be disconnected now: see journalctl -u cfha-global-guard\n');
-  // The watch of an earlier release gives no permit.
+  // The watch's last permit may end before its restart does.
   permitExtensions(readState().epoch);
   await restartServices();
 }

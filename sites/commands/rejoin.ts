@@ -1,4 +1,4 @@
-// `cfha sites rejoin`: makes this site a standby of the other site again.
+// `cfha rejoin`: makes this site a standby of the other site again.
 import { gatherDivergenceEvidence, readLocalHistory } from '../../agent/look/divergence.ts';
 import { readOwnItems } from '../../lib/changes/own-node.ts';
 import { timeOfDayMs, waitUntil } from '../../lib/host/clock.ts';

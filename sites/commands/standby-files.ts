@@ -37,7 +37,8 @@ export function replaceStandbySettings(text: string, settings: Readonly<Record<s
  */
 export function buildRestoreCommand({ archive }: Pick<Site['spec'], 'archive'>, cfha: string): string | undefined {
   if (archive === undefined) return undefined;
-  const [write, read] = [quoteCommandWord(archive.write), quoteCommandWord(archive.read)];
+  const write = quoteCommandWord(archive.write);
+  const read = quoteCommandWord(archive.read);
   return `test -e ${write}/%f -o -e ${read}/%f && ${quoteCommandWord(cfha)} wal restore %f %p --directory ${write} --mirror ${read} || exit 1`;
 }
 

@@ -1,4 +1,4 @@
-// Collects the facts for `cfha sites status` on one site of the pair.
+// Collects the report of this host about the pair.
 import { isStepOfChange } from '../../lib/host/login/caller.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -11,17 +11,12 @@ import { readStorageCondition } from '../repair/storage.ts';
 import { isStorageStalled } from '../rules/serving/own-storage.ts';
 import { commitFromSite, createSiteServerMeter, keepResult } from '../status/collect/server.ts';
 import { readWatchState, readWatchWork, testGateOpening, testVoters } from '../status/collect/services.ts';
-import type { SiteTests } from '../status/judge/evidence.ts';
-import type { SiteReport } from '../status/pair-report.ts';
+import type { SiteTests, SiteView } from '../status/judge/site-view.ts';
 import { queryRetainedWal } from '../wal-retention/slot.ts';
 import { lookAtOwnServer, lookAtSite, lookAtSiteForCommand } from '../site/site-facts.ts';
 import { probeFromWitnesses } from '../lease/lease.ts';
-import {
-  calculateLagBytes,
-  summarizePairStatus,
-  type JudgedSiteStatus,
-  type PairStatus,
-} from '../rules/pair-status.ts';
+import { calculateLagBytes } from '../rules/loss/lag.ts';
+import { buildSiteView } from '../status/own-view.ts';
 import type { Facts } from '../rules/facts.ts';
 import { measureRecovery } from '../site/recovery.ts';
 import { findFlushedLsn } from '../rules/streaming.ts';
@@ -62,9 +57,9 @@ function isRecoveryAwaited({ server }: Facts, { spec, user }: Site): boolean {
   );
 }
 
-const readGuardState = (): PairStatus['guard'] => (isGuardWorking() ? 'runs' : 'stopped');
+const readGuardState = (): SiteView['guard'] => (isGuardWorking() ? 'runs' : 'stopped');
 
-const readPromotionOfPrimarySite = (facts: Facts): PairStatus['promotion'] =>
+const readPromotionOfPrimarySite = (facts: Facts): SiteView['promotion'] =>
   facts.server === 'primary' || isStandbyWithinRegion(facts) ? readLastPromotion() : undefined;
 
 /** A standby's look has its position already, and a server that hangs is not asked again. */
@@ -105,19 +100,16 @@ async function readWatch(site: Site, facts: Facts) {
   };
 }
 
-/** `askOthers`: gives the reports of the other hosts. `commitsRemotely`: whether a standby tests the primary. */
-type Reach = {
-  readonly askOthers?: (site: Site) => Promise<readonly SiteReport[]>;
-  readonly commitsRemotely: boolean;
-};
-
-/** Returns a function that reads the status. Later calls of that function repeat the costly tests only now and then. */
-export function createPairStatusReader({
-  askOthers = () => Promise.resolve([]),
+/**
+ * Returns a function that reads the report. Later calls of that function repeat the costly tests only now and then.
+ * `commitsRemotely`: whether a standby tests the primary.
+ */
+export function createSiteViewReader({
   commitsRemotely,
-}: Reach): (site: Site) => Promise<JudgedSiteStatus> {
+}: Readonly<{ commitsRemotely: boolean }>): (site: Site) => Promise<SiteView> {
   const measureServer = createSiteServerMeter();
-  const [testGate, testRecords] = [keepResult(30, testGateOpening), keepResult(30, testVoters)];
+  const testGate = keepResult(30, testGateOpening);
+  const testRecords = keepResult(30, testVoters);
   const readKept = keepResult(60, async (site, facts) =>
     facts.server === 'hung' || isStorageStalled(facts) ? undefined : queryRetainedWal(site).catch(() => undefined),
   );
@@ -138,7 +130,8 @@ export function createPairStatusReader({
     };
     return { ...setup, atMs: timeOfDayMs(), commit, measurements, gateFailure, voters };
   };
-  const collect = async (site: Site): Promise<Parameters<typeof summarizePairStatus>> => {
+  return async (site) => {
+    await expectReadableStorage(site);
     const facts = await (readStorageCondition()?.state === 'stalled' ? lookAtSite : lookAtSiteForCommand)(site);
     const [positions, { seconds, isReplayPaused }] = await Promise.all([
       readPositions(site, facts),
@@ -151,28 +144,20 @@ export function createPairStatusReader({
       probeFromWitnesses(site),
       isRecoveryAwaited(facts, site) ? measureRecovery(site) : undefined,
     ]);
-    return [
-      facts,
-      {
-        ...positions,
-        seconds,
-        kept,
-        watch,
-        outside,
-        recovery,
-        tests: { ...tests, isReplayPaused, isWatchStalled },
-        unit: tests.unit,
-        work,
-        guard: readGuardState(),
-        promotion: readPromotionOfPrimarySite(facts),
-        witnessAddresses: site.spec.witnesses?.hosts,
-        archive: site.spec.archive === undefined ? [] : readArchiveRemedies(),
-      },
-    ];
-  };
-  return async (site) => {
-    await expectReadableStorage(site);
-    const [[facts, seen], others] = await Promise.all([collect(site), askOthers(site)]);
-    return summarizePairStatus(facts, { ...seen, others });
+    return buildSiteView(facts, {
+      ...positions,
+      seconds,
+      kept,
+      watch,
+      outside,
+      recovery,
+      tests: { ...tests, isReplayPaused, isWatchStalled },
+      unit: tests.unit,
+      work,
+      guard: readGuardState(),
+      promotion: readPromotionOfPrimarySite(facts),
+      witnessAddresses: site.spec.witnesses?.hosts,
+      archive: site.spec.archive === undefined ? [] : readArchiveRemedies(),
+    });
   };
 }

@@ -1,4 +1,4 @@
-// `cfha sites switchover`, which runs on the standby. The primary closes its gate, stops PostgreSQL, and releases its
+// `cfha switchover`, which runs on the standby. The primary closes its gate, stops PostgreSQL, and releases its
 // lease. The standby is promoted after it has received all WAL up to the shutdown checkpoint. The former primary then
 // becomes a standby.
 import { waitUntil } from '../../lib/host/clock.ts';
@@ -28,24 +28,25 @@ import {
   lookAtSiteForCommand,
 } from '../site/site-facts.ts';
 import { buildLocalConnectionTarget, readLivePidFile } from '../site/local-server.ts';
-import { calculateLagBytes } from '../rules/pair-status.ts';
+import { calculateLagBytes } from '../rules/loss/lag.ts';
 import { findGateOpeningObstacle, findSwitchoverObstacle } from '../rules/role-change.ts';
 import { planClientCutOff, type Facts, type PossibleLoss, type Step } from '../rules/facts.ts';
 import { calculateNextEpoch } from '../lease/majority.ts';
 import { siteCallArgv, type SiteCall } from '../login/calls.ts';
 import { promoteOwnNode, readRegionLastCheckpoint, withoutTakeover } from '../region/switchover.ts';
 import { isRegion, listHostAddresses } from '../config/site-hosts.ts';
-import { getOtherSiteSpec, type Site } from '../config/site.ts';
+import { findOwnHost, getOtherSiteSpec, type Site } from '../config/site.ts';
 import type { Plan } from '../../lib/command/plan.ts';
 import { findUnloggedLossOnHost } from '../../lib/postgres/server/unlogged.ts';
 import { noLoss } from '../rules/loss/bound.ts';
 import { recordPromotion } from '../site/promotion-record.ts';
 import { refuseUnfitSite } from '../status/judge/fitness.ts';
-import { readStatusOnSite } from '../status/own-site.ts';
+import { judgePairFromSite } from '../status/own-site.ts';
 import { describeOwnSlots, dropHandedSlots, loadHandedSlots, planSlotCarry } from './consumer-slots.ts';
 import { formatErrorMessage } from '../../lib/host/system-error.ts';
 import { handoverMarkFile } from '../paths.ts';
 import { writePublicFile } from '../site/public-file.ts';
+import { nameSiteCommands } from '../rules/advised-commands.ts';
 
 /**
  * Returns the address for ssh to the other site. In a region, prefers the primary's node, then a standby's node, then
@@ -129,10 +130,12 @@ export async function planSwitchover(
 ): Promise<Plan & { readonly identity?: unknown }> {
   const { lag, slots, refused } = await checkSwitchover(site, options);
   if (refused !== undefined) return { refused };
-  const unfit = options.force === true ? undefined : refuseUnfitSite(await readStatusOnSite(site));
+  const unfit =
+    options.force === true ? undefined : refuseUnfitSite(await judgePairFromSite(site), findOwnHost(site).host);
   if (unfit !== undefined) return { refused: unfit };
   const { data, programs: bindir } = site.spec.postgres;
-  const [here, there] = [site.spec[site.site].host, getOtherSiteSpec(site).host];
+  const here = site.spec[site.site].host;
+  const there = getOtherSiteSpec(site).host;
   const plan = [
     `close the port of ${there}, and stop its database for a switchover`,
     ...(slots === undefined ? [] : [slots.line]),
@@ -240,7 +243,7 @@ async function restartOtherPrimary(site: Site, because: string): Promise<void> {
     if (!(error instanceof OperationalError)) throw error;
     site.log([
       'ERROR',
-      `${because}, and the database of ${there} could not be started again: run cfha sites status there (${error.message})`,
+      `${because}, and the database of ${there} could not be started again: run ${nameSiteCommands(getOtherSiteSpec(site)).status} there (${error.message})`,
     ]);
   }
 }
@@ -258,7 +261,7 @@ export async function rejoinOtherSite(site: Site): Promise<0 | 1> {
     const { host } = getOtherSiteSpec(site);
     site.log([
       'ERROR',
-      `${site.spec[site.site].host} is the primary, but ${host} is not its standby yet: run cfha sites rejoin there (${error.message})`,
+      `${site.spec[site.site].host} is the primary, but ${host} is not its standby yet: run ${nameSiteCommands(getOtherSiteSpec(site)).rejoin} there (${error.message})`,
     ]);
     return 1;
   }

@@ -9,9 +9,8 @@ import { getOwnPid } from '../../lib/host/processes/processes.ts';
 import { initArchive } from '../../wal/archive-changes.ts';
 import { markFileName } from '../../wal/archive-contents/mark.ts';
 import { archiveWithBacklog } from '../../wal/backlog.ts';
-import { nodeFileSystem } from '../../wal/disk.ts';
+import { nodeFileSystem, type FileSystem } from '../../wal/disk.ts';
 import { formatError, type WalOutcome } from '../../wal/outcome.ts';
-import { addRenameFallback } from '../archive/file-system.ts';
 import { hasHadOwnArchive } from '../archive/records.ts';
 import { recordWriter } from '../archive/writers.ts';
 import type { LogLine } from '../rules/facts.ts';
@@ -55,6 +54,24 @@ function findReasonNotToArchive({ spec: { first, archive }, site }: ArchiveOptio
 
 const describeUnwritable = (directory: string): string =>
   `${directory} is missing or not writable: mount it, or change its owner to PostgreSQL’s user`;
+
+/**
+ * Returns a file system that renames a file if it cannot link it, as on a CIFS share. A rename is refused if the target
+ * exists. The test and the rename are not atomic. That is safe in a pair, because only one server archives each timeline.
+ */
+export function addRenameFallback(disk: FileSystem): FileSystem {
+  return {
+    ...disk,
+    linkSync: (from, to) => {
+      try {
+        disk.linkSync(from, to);
+      } catch (error) {
+        if (disk.existsSync(to)) throw error;
+        disk.renameSync(from, to);
+      }
+    },
+  };
+}
 
 /** Initialises the archive if this is its first file. */
 function copyToArchive(

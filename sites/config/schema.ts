@@ -98,7 +98,6 @@ const failoverSection = mapping({
     'seconds between two checks of the other site',
     '60; in the sites file of a new pair 2, with the same exception',
   ),
-  // The defaults of these keys are not written to global.yaml, which earlier releases could then not read.
   max_loss: key(
     duration('seconds', [1, 31_536_000]).optional(),
     'seconds of commits that a takeover may lose, in addition to the time of the failed checks',
@@ -123,7 +122,7 @@ const failoverSection = mapping({
   ),
   automatic: key(
     trueOrFalse.optional(),
-    'in a pair without witnesses: with false, a site takes over only after `cfha sites confirm-off`; with true, a cut link leaves two primaries',
+    'in a pair without witnesses: with false, a site takes over only after `cfha confirm-off`; with true, a cut link leaves two primaries',
     'false in a sites file; a global.yaml without witnesses needs the key for its first installation',
   ),
 });
@@ -200,7 +199,7 @@ export const pairSchema = mapping({
     'the return of the primary’s role to the first site',
     sectionDefaultsText,
   ),
-  fencing: key(fencingSection.optional(), 'the fence device for power cuts by `cfha sites verify`', 'no power drills'),
+  fencing: key(fencingSection.optional(), 'the fence device for power cuts by `cfha verify`', 'no power drills'),
   witnesses: key(witnessesSection.optional(), 'the hosts that vote on which site may accept clients', 'no witnesses'),
   turn_off: declareTurnOffKey('watch'),
 });

@@ -53,7 +53,7 @@ export function readHostConfig(
   return 'problems' in secret ? secret : { spec: spec.spec, secret: secret.secret, site: findOwnSite(spec.spec) };
 }
 
-export function findOwnSite(spec: PairSpec): SiteName | undefined {
+export function findOwnSite(spec: Pick<PairSpec, SiteName>): SiteName | undefined {
   const has = (matches: (host: SiteHost) => boolean) =>
     siteNames.find((site) => listSiteHosts(spec[site]).some(matches));
   return has(hasOwnAddress) ?? has(matchesLocalHostname);
@@ -63,7 +63,7 @@ const hasOwnAddress = ({ address }: SiteHost): boolean => isOwnAddress(address);
 const matchesLocalHostname = ({ host }: SiteHost): boolean => host === hostname().toLowerCase();
 
 /** Returns the name and address of this host: the site's own, or those of this node of a region. */
-export function findOwnHost({ spec, site }: Pick<Site, 'spec' | 'site'>): SiteHost {
+export function findOwnHost({ spec, site }: Readonly<{ spec: Pick<PairSpec, SiteName>; site: SiteName }>): SiteHost {
   const { nodes = [] } = spec[site];
   return nodes.find(hasOwnAddress) ?? nodes.find(matchesLocalHostname) ?? spec[site];
 }

@@ -32,7 +32,9 @@ export function startExtensions(site: Site): NodeJS.Timeout {
 export function createGrantApplier(
   extend: (readGrantedMs: () => number) => Promise<void>,
 ): (untilMs?: number) => Promise<void> {
-  let [grantedMs, triedMs, isBusy] = [0, 0, false];
+  let grantedMs = 0;
+  let triedMs = 0;
+  let isBusy = false;
   return async (untilMs = 0) => {
     grantedMs = Math.max(grantedMs, untilMs);
     if (isBusy) return;

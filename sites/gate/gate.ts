@@ -44,7 +44,8 @@ async function replaceTable(site: TableSite, opening = ''): Promise<void> {
  */
 export async function openTable(site: TableSite, readUntilMs: () => number, now = monotonicMs): Promise<boolean> {
   for (let delayMs = 0; ;) {
-    const [beganMs, untilMs] = [now(), readUntilMs()];
+    const beganMs = now();
+    const untilMs = readUntilMs();
     const forMs = untilMs - beganMs - delayMs;
     if (forMs < shortestOpeningMs) break;
     const input = buildOpenGateInput(site.spec.postgres.port, untilMs === Infinity ? undefined : forMs);
@@ -60,7 +61,7 @@ export async function openTable(site: TableSite, readUntilMs: () => number, now 
 }
 
 /**
- * A failure of the barrier stops no step, because the table still works. `cfha sites status` reports a guard that does
+ * A failure of the barrier stops no step, because the table still works. `cfha status` reports a guard that does
  * not work.
  */
 async function logBarrierFailure(site: Site, change: Promise<unknown>): Promise<void> {
@@ -110,7 +111,8 @@ export async function extendOpenGate(site: Site, readGrantedMs: () => number): P
   const lock = await takeFileLock(extensionLockFile, 'cfha sites guard');
   if ('holder' in lock) return;
   try {
-    const [presentMs, untilMs] = [readOpenUntilMs(), readGrantedMs()];
+    const presentMs = readOpenUntilMs();
+    const untilMs = readGrantedMs();
     if (presentMs <= monotonicMs() || presentMs >= untilMs) return;
     recordOpenUntil(untilMs);
     await openTable(site, readOpenUntilMs);

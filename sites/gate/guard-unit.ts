@@ -1,5 +1,4 @@
-// Starts and removes the guard's systemd unit. The unit is in /run, and the watch and the jobs write it. So a pair that
-// an earlier release has installed gets a guard too.
+// Starts and removes the guard's systemd unit. The unit is in /run, and the watch and the jobs write it.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { deleteFile, exists, readText } from '../../lib/host/files/disk.ts';
 import { buildBlockingRule, changeRuleArgv } from '../../lib/host/network/routing-rules.ts';
@@ -16,7 +15,6 @@ import { buildBarrierRules, listAddressFamilies, removeBarrier } from './barrier
 
 export const guardUnitName = 'cfha-global-guard.service';
 const unitFile = `/run/systemd/system/${guardUnitName}`;
-const dropInFile = `${unitFile}.d/stop.conf`;
 /** Has the time of the guard's last successful round (monotonic clock, ms). */
 const roundFile = '/run/cfha-global/guard';
 
@@ -104,23 +102,8 @@ export async function ensureGuard(site: Omit<Site, 'log'>): Promise<void> {
 /** Replaces the guard without raising the barrier. */
 export async function restartGuard(site: Omit<Site, 'log'>, options: readonly string[] = []): Promise<void> {
   writePublicFile(unitFile, formatGuardUnit(site));
-  deleteFile(dropInFile);
-  await reloadAndRestart(site, options);
-}
-
-/**
- * Replaces the guard while the former watch still runs. The watch of 1.1.0 would restore its own unit, whose restart
- * raises the barrier. So that unit only gets a drop-in, until the new watch replaces both.
- */
-export async function restartGuardBesideWatch(site: Omit<Site, 'log'>): Promise<void> {
-  if (readText(unitFile)?.includes(restartFile) !== false) return restartGuard(site);
-  writePublicFile(dropInFile, formatUnit({ Service: [{ ExecStopPost: '' }, ...listStopCommands(site)] }));
-  await reloadAndRestart(site, []);
-}
-
-async function reloadAndRestart(site: Omit<Site, 'log'>, options: readonly string[]): Promise<void> {
   await runProgram(site, ['systemctl', 'daemon-reload'], 60);
-  // The guard of cfha 1.2.0 and before does not recognise a restart by itself.
+  // A guard that hangs cannot announce its restart by itself.
   announceGuardRestart();
   await runProgram(site, ['systemctl', 'restart', ...options, guardUnitName], 20);
 }
@@ -131,7 +114,6 @@ async function reloadAndRestart(site: Omit<Site, 'log'>, options: readonly strin
  */
 export async function removeGuardAndBarrier(exec: Exec, remove = deleteFile): Promise<void> {
   remove(unitFile);
-  remove(dropInFile);
   await runProgram({ exec }, ['systemctl', 'daemon-reload'], 60);
   await stopUnitIfKnown(exec, guardUnitName);
   remove(roundFile);

@@ -7,24 +7,26 @@ import { formatErrorMessage } from '../../lib/host/system-error.ts';
 import { askVoter, type VoterTarget } from './voter-client.ts';
 import type { LeaseRequest } from './voter.ts';
 
-/**
- * The questions are the `attempt` of a read request, and `granted` is the answer. A voter of an earlier release denies
- * both.
- */
+/** The questions are the `attempt` of a read request, and `granted` is the answer. Only cfha 1.3.0 asks `isKnown`. */
 const questions = { works: 'can you record', isKnown: 'do you test records' } as const;
-const [validMs, answerMs, patienceMs] = [1000, 200, 2000];
+const validMs = 1000;
+const answerMs = 200;
+const patienceMs = 2000;
 
 /**
  * Returns the voter's function that answers a question. A disk that hangs holds one thread, and delays no renewal of a
  * lease.
  */
 export function createRecordTest(file: string, log: (text: string) => void): (question: string) => Promise<boolean> {
-  let [result, dueMs, lastProblem] = [Promise.resolve(false), 0, ''];
+  let result = Promise.resolve(false);
+  let dueMs = 0;
+  let lastProblem = '';
   const test = async (): Promise<boolean> => {
     dueMs = Infinity;
     const problem = await testWriteBeside(file).then(() => '', formatErrorMessage);
     if (problem !== '' && problem !== lastProblem) log(`this voter cannot record a vote: ${problem}`);
-    [dueMs, lastProblem] = [monotonicMs() + validMs, problem];
+    dueMs = monotonicMs() + validMs;
+    lastProblem = problem;
     return problem === '';
   };
   return async (question) => {
@@ -34,7 +36,7 @@ export function createRecordTest(file: string, log: (text: string) => void): (qu
   };
 }
 
-/** Returns undefined if the voter does not answer, or does not know the test. */
+/** Returns undefined if the voter does not answer. */
 export async function canVoterRecord(
   voter: VoterTarget,
   asker: Pick<LeaseRequest, 'site' | 'leaseMs'>,
@@ -43,7 +45,6 @@ export async function canVoterRecord(
     (await askVoter(voter, { ...asker, operation: 'read', epoch: 0, attempt }, patienceMs))?.granted;
   const endMs = monotonicMs() + patienceMs;
   let works = await ask(questions.works);
-  if (works === false && (await ask(questions.isKnown)) !== true) return undefined;
   while (works === false && monotonicMs() < endMs) works = await ask(await sleep(answerMs, questions.works));
   return works;
 }

@@ -6,7 +6,6 @@ import { localExec } from '../../lib/host/processes/spawn.ts';
 import { continueAsOwnCommand } from '../../lib/host/processes/own-executable.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import type { PairHost } from '../config/site.ts';
-import { ownStatusVariable } from '../paths.ts';
 import { printRefusal, readPairHost } from '../site-command.ts';
 import { parseReadingCall, parseSiteCall } from './calls.ts';
 
@@ -21,7 +20,7 @@ export async function answerCommand(line: string, listCommands: CommandLister, o
   if (reading !== undefined) return runListedCommand(reading, listCommands, output);
   const call = parseSiteCall(line);
   if (call === undefined) return printRefusal(output, refusedCallText);
-  return continueAsOwnCommand(['sites', ...call], { [ownStatusVariable]: '1' });
+  return continueAsOwnCommand(['sites', ...call], {});
 }
 
 async function runListedCommand(wanted: Argv, listCommands: CommandLister, output: Output): Promise<number> {

@@ -31,7 +31,7 @@ export function siteCallArgv(user: string, call: SiteCall): readonly string[] {
 /** All users other than root send the same command lines, with sudo. */
 const callers = ['root', 'other'] as const;
 
-/** What precedes a call's arguments: in `siteCallArgv`, in a query of the status, and in the calls of version 1.0.0. */
+/** What precedes a call's arguments: in `siteCallArgv`, in a query of the status, and in a call through `Hosts`. */
 const callPrefixes: readonly string[] = callers
   .flatMap((user) => [
     remoteProgramArgv(user, remoteCommand),

@@ -83,7 +83,8 @@ export type ReferenceChanges = Readonly<{
 
 export function listReferenceChanges(cfha: string, root = ''): ReferenceChanges {
   const calls = findReferenceScriptCalls(cfha, root);
-  const [active, saved] = [listActiveFiles(cfha, root), listSavedFiles(root)];
+  const active = listActiveFiles(cfha, root);
+  const saved = listSavedFiles(root);
   const linesByFile = new Map(readCronAndBootFiles(root).map(({ file, lines }) => [file, lines]));
   return {
     toRetire: [

@@ -96,7 +96,7 @@ async function stopWatchOfStandby(site: Site): Promise<void> {
   await runProgram(site, ['systemctl', 'stop', watchUnitName], 100);
   if ((await lookAtSite(site)).server === 'standby') return;
   await runProgram(site, ['systemctl', 'start', watchUnitName], 100);
-  throw new OperationalError('PostgreSQL is no longer a standby, so cfha stays installed: run cfha sites status');
+  throw new OperationalError('PostgreSQL is no longer a standby, so cfha stays installed: run cfha status');
 }
 
 async function removeCfha(site: MigratingSite): Promise<void> {

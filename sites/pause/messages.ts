@@ -29,8 +29,6 @@ export const pauseStateSchema = z.object({
   host: line,
   server: z.enum(['stopped', 'starting', 'standby', 'primary', 'hung']),
   isPaused: z.boolean(),
-  /** Whether the watch runs another executable, which may know no pause. */
-  isWatchOutdated: z.boolean(),
   /** What the watch would do without a pause. */
   reaction: z.enum(['takeover', 'give way', 'restart', 'rejoin']).optional(),
   /** A program that was changing the site when the pause began, and continues. */
@@ -40,15 +38,13 @@ export const pauseStateSchema = z.object({
 export type PauseRequest = z.infer<typeof pauseRequestSchema>;
 export type PauseState = z.infer<typeof pauseStateSchema>;
 
-/** `isTooOld`: the host's cfha knows no pause, so that host is not paused. */
-export type PauseAnswer = PauseState | Readonly<{ host: string; problem: string; isTooOld: boolean }>;
+export type PauseAnswer = PauseState | Readonly<{ host: string; problem: string }>;
 
 export async function sendPauseRequest({ run }: Hosts, host: string, request: PauseRequest): Promise<PauseAnswer> {
   const input = JSON.stringify(request);
   const result = await run(host, { argv: [...remoteCommand, 'pause-step'], input, timeoutMs: 120_000 });
   const { data: state } = pauseStateSchema.safeParse(parseJson(result.stdout));
   if (state?.host === host) return state;
-  if (state !== undefined) return { host, problem: `that host is ${state.host}`, isTooOld: false };
-  if (result.code === 2) return { host, problem: 'its cfha is too old for a pause', isTooOld: true };
-  return { host, problem: result.failure ?? formatLastOutputLines(result), isTooOld: false };
+  if (state !== undefined) return { host, problem: `that host is ${state.host}` };
+  return { host, problem: result.failure ?? formatLastOutputLines(result) };
 }

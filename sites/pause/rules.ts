@@ -25,17 +25,11 @@ export const listPauseStates = (answers: readonly PauseAnswer[]): readonly Pause
   answers.filter((one) => 'server' in one);
 
 export const listUnanswered = (answers: readonly PauseAnswer[]): readonly string[] =>
-  answers.flatMap((one) => ('problem' in one && !one.isTooOld ? `${one.host}: ${one.problem}` : []));
+  answers.flatMap((one) => ('problem' in one ? `${one.host}: ${one.problem}` : []));
 
 const joinHosts = (answers: readonly PauseAnswer[]): string => answers.map(({ host }) => host).join(', ');
 
 export function planPairPause(answers: readonly PauseAnswer[], { until, why }: Pause): Plan {
-  const outdated = answers.filter((one) => ('problem' in one ? one.isTooOld : one.isWatchOutdated));
-  if (outdated.length > 0)
-    return {
-      refused: `the cfha that runs on ${joinHosts(outdated)} is outdated, and may take over despite a pause`,
-      todo: 'cfha upgrade-cfha with the sites file; or install this cfha there, and run cfha sites install',
-    };
   const unanswered = listUnanswered(answers);
   if (unanswered.length > 0)
     return {
@@ -73,7 +67,8 @@ export function planPairResume(answers: readonly PauseAnswer[]): Plan {
 
 function findRoleChangeAtResume(paused: readonly PauseState[]): Plan | undefined {
   const find = (wanted: PauseState['reaction']) => paused.find(({ reaction }) => reaction === wanted)?.host;
-  const [successor, stalled] = [find('takeover'), find('give way')];
+  const successor = find('takeover');
+  const stalled = find('give way');
   if (successor !== undefined)
     return {
       refused: `${successor} finds no primary that serves, so it would take over at the end of the pause`,

@@ -1,5 +1,4 @@
 // `cfha sites pause-step`: this host's part of `cfha pause` and `cfha resume`.
-import { statSync } from 'node:fs';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { deleteFile } from '../../lib/host/files/disk.ts';
 import { readShortInput } from '../../lib/host/files/open-file.ts';
@@ -9,19 +8,14 @@ import { formatLocalTime } from '../../status/judge/cluster/pause-text.ts';
 import { waitForSiteLock } from '../commands/job.ts';
 import { findOwnHost, type Site } from '../config/site.ts';
 import { pauseFile } from '../paths.ts';
-import { watchUnitName } from '../rules/host-files.ts';
 import { runAtSite, type CommandTerminal } from '../site-command.ts';
-import { runProgram } from '../site/programs.ts';
 import { wakeWatch } from '../site/saved-state.ts';
 import { lookAtSiteForCommand } from '../site/site-facts.ts';
 import { pauseRequestSchema, type PauseRequest, type PauseState } from './messages.ts';
 import { readSitePause, writeSitePause } from './record.ts';
 import { predictSiteReaction } from './rules.ts';
 
-/**
- * Reads a `PauseRequest`, and prints a `PauseState`. Never exits with 2, as an earlier release does for the unknown
- * command.
- */
+/** Reads a `PauseRequest`, and prints a `PauseState`. Never exits with 2, which cfha 1.3.0 takes for "not paused". */
 export async function pauseStepCommand(terminal: CommandTerminal): Promise<number> {
   const work = async (site: Site): Promise<number> => {
     const input = await readShortInput({ maxLength: 8192, timeoutMs: 20_000 });
@@ -29,7 +23,8 @@ export async function pauseStepCommand(terminal: CommandTerminal): Promise<numbe
     if (request === undefined) throw new OperationalError('the request is not understood: run cfha upgrade-cfha');
     if (request.do === 'resume') endPause(site);
     const busyWith = request.do === 'pause' ? await beginPause(site, request) : undefined;
-    terminal.out(`${JSON.stringify({ ...(await lookAtPause(site)), busyWith })}\n`);
+    // cfha 1.3.0 requires `isWatchOutdated`.
+    terminal.out(`${JSON.stringify({ ...(await lookAtPause(site)), busyWith, isWatchOutdated: false })}\n`);
     return 0;
   };
   return Math.min(1, await runAtSite({ config: undefined }, terminal, { log: 'cfha-global', work }));
@@ -64,13 +59,6 @@ async function lookAtPause(site: Site): Promise<PauseState> {
     host: findOwnHost(site).host,
     server: facts.server,
     isPaused: facts.isPaused === true,
-    isWatchOutdated: await isWatchOutdated(site),
     reaction: predictSiteReaction(facts),
   };
-}
-
-async function isWatchOutdated(site: Site): Promise<boolean> {
-  const pid = await runProgram(site, ['systemctl', 'show', '--property=MainPID', '--value', watchUnitName], 20);
-  const running = statSync(`/proc/${Number(pid)}/exe`, { throwIfNoEntry: false });
-  return running !== undefined && running.ino !== statSync('/proc/self/exe').ino;
 }

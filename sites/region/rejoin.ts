@@ -1,4 +1,4 @@
-// `cfha sites rejoin` on a region: makes every node a standby of the other site. cfha's resource agent compares each
+// `cfha rejoin` on a region: makes every node a standby of the other site. cfha's resource agent compares each
 // node's WAL with the other site's, and rewinds or clones the node, as it does within a region.
 import { monotonicMs, waitUntil } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -91,10 +91,10 @@ function throwIfStuck(view: View, { detached, idleMs }: { detached: readonly str
   const failed = view.nodes.find(hasGivenUp);
   if (failed !== undefined)
     throw new OperationalError(
-      `${failed.name} does not start as a standby of the other site (${failed.reason ?? 'see cfha status'}): repair that, then run cfha sites rejoin again`,
+      `${failed.name} does not start as a standby of the other site (${failed.reason ?? 'see cfha status'}): repair that, then run this command again`,
     );
   if (idleMs > maxIdleMs)
     throw new OperationalError(
-      `no WAL is streamed to ${detached.join(', ')} after ${maxIdleMs / 1000} s: check PostgreSQL’s log there, then run cfha sites rejoin again`,
+      `no WAL is streamed to ${detached.join(', ')} after ${maxIdleMs / 1000} s: check PostgreSQL’s log there, then run this command again`,
     );
 }

@@ -1,4 +1,4 @@
-// The parts of `cfha sites switchover` and `cfha sites failover` that differ for a region.
+// The parts of `cfha switchover` and `cfha failover` that differ for a region.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';

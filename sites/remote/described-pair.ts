@@ -13,7 +13,8 @@ import { sitesFileSchema, type SitesFileKeys } from '../bootstrap/schema.ts';
 import { findKeyConflicts, parsePairSpec } from '../config/pair-file.ts';
 import type { PairSpec } from '../config/schema.ts';
 import { listSiteHosts, type SiteHost } from '../config/site-hosts.ts';
-import { siteNames, type SiteName } from '../config/site-name.ts';
+import { configFile, siteNames, type SiteName } from '../config/site-name.ts';
+import { findOwnSite } from '../config/site.ts';
 import { findPairFileKind } from './file-kind.ts';
 
 /** The paths in `ssh` are absolute. `keys`: undefined for a global.yaml. */
@@ -53,4 +54,9 @@ export function listPairServers(pair: DescribedPair, name?: string): readonly Pa
   throw new OperationalError(
     `the pair ${pair.name} has no site "${name}": its sites are ${pair.first.host} and ${pair.second.host}`,
   );
+}
+
+/** Returns the site of this host, if the pair is described by this host's own global.yaml. */
+export function findOwnPairSite(pair: DescribedPair): SiteName | undefined {
+  return resolve(pair.file) === configFile ? findOwnSite(pair) : undefined;
 }

@@ -1,7 +1,7 @@
 // Chooses the host of a pair that runs a command. That host decides by itself whether the command is safe.
-import type { PairStatus } from '../rules/pair-status.ts';
+import type { SiteView } from '../status/judge/site-view.ts';
 
-type Own = Pick<PairStatus['here'], 'site' | 'server' | 'gate'>;
+type Own = Pick<SiteView['here'], 'site' | 'server' | 'gate'>;
 
 export const isServingHost = ({ server, gate }: Own): boolean => server === 'primary' && gate === 'open';
 

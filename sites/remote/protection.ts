@@ -1,14 +1,7 @@
-// Decides whether a pair of two servers can do without one host for a while. Reads only values that every release
-// reports. Pure.
-import type { PairStatus } from '../rules/pair-status.ts';
+// Decides whether a pair of two servers can do without one host for a while. Pure.
+import type { SiteView } from '../status/judge/site-view.ts';
 
-type Reported = Pick<PairStatus, 'lag' | 'lease' | 'watch' | 'guard'> &
-  Readonly<{
-    here: { readonly gate: string };
-    witnesses?: Readonly<{ answer: number; of: number; silent?: readonly string[] }>;
-  }>;
-
-export type ReportedSite = Readonly<{ host: string; status?: Reported | undefined }>;
+export type ReportedSite = Readonly<{ host: string; status?: SiteView | undefined }>;
 
 export function findServingSite(sites: readonly ReportedSite[]): string | undefined {
   const open = sites.filter(({ status }) => status?.here.gate === 'open');
@@ -39,11 +32,8 @@ export function listProtectionGaps(sites: readonly ReportedSite[], except?: stri
   return [...listRoleGaps(sites, except), ...ofServices];
 }
 
-function listServiceGaps(
-  { watch, guard, lease, witnesses = { answer: 0, of: 0 } }: Reported,
-  except = '',
-): readonly string[] {
-  const { answer, of, silent = [] } = witnesses;
+function listServiceGaps({ watch, guard, lease, witnesses }: SiteView, except = ''): readonly string[] {
+  const { answer = 0, of = 0, silent = [] } = witnesses ?? {};
   const gaps = [
     [watch === 'stopped', 'the watch does not run'],
     [guard === 'stopped', 'the guard does not work'],

@@ -6,7 +6,7 @@ import { getOwnIdentity } from '../../lib/host/identity.ts';
 import { isOwnAddress } from '../../lib/host/network/own-addresses.ts';
 import { stretchSshLimits } from '../../lib/host/ssh/ssh.ts';
 import { isRegion } from '../config/site-hosts.ts';
-import type { SiteReport } from '../status/pair-report.ts';
+import type { SiteReport } from '../status/judge/site-view.ts';
 import { querySiteStatus } from '../status/site-access.ts';
 import { listPairServers, type DescribedPair } from './described-pair.ts';
 

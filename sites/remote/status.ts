@@ -1,11 +1,12 @@
 // The status of a described pair, in the form in which `cfha status` asks a region.
 import type { Connections } from '../../lib/host/connections.ts';
-import type { Output } from '../../lib/host/terminal.ts';
 import type { RemoteAnswer, RemoteRegion, StatusQuestion } from '../../status/present/remote/remote-status.ts';
-import { formatStatus } from '../../status/present/status-text.ts';
-import { combineSiteReports, formatPairReport, toPairStatusObject, type PairReport } from '../status/pair-report.ts';
-import type { DescribedPair } from './described-pair.ts';
-import { connectSites, querySiteReports, withSites } from './site-reports.ts';
+import { buildPairAnswers } from '../status/answers.ts';
+import { judgeSiteAlone } from '../status/judge/judgement.ts';
+import type { SiteReport } from '../status/judge/site-view.ts';
+import { combineSiteReports, formatPairReport, type PairReport } from '../status/pair-report.ts';
+import { findOwnPairSite, type DescribedPair } from './described-pair.ts';
+import { connectSites, querySiteReports } from './site-reports.ts';
 
 export function openRemotePair(
   pair: DescribedPair,
@@ -13,40 +14,23 @@ export function openRemotePair(
 ): RemoteRegion & Pick<Connections, 'close'> {
   const sites = connectSites(pair, question.timeout);
   const query = async (json: boolean): Promise<RemoteAnswer> => {
-    const report = combineSiteReports(await querySiteReports(pair, sites, question), pair.file);
+    const report = judgeReports(pair, await querySiteReports(pair, sites, question));
     const node = report.sites.flatMap((site) => ('status' in site ? site.host : [])).join();
     return {
       code: report.code,
       node,
-      stdout: json ? JSON.stringify(toRegionForm(report)) : formatAsRegion(report, question),
+      stdout: json ? JSON.stringify(report) : formatPairReport(report, question.verbose),
     };
   };
   return { name: pair.name, query, close: sites.close };
 }
 
-/** The lines about each site repeat the answers, so they count as evidence. */
-function formatAsRegion(report: PairReport, { verbose = false }: StatusQuestion): string {
-  return verbose ? formatPairReport(report, verbose) : formatStatus(toPairStatusObject(report));
-}
-
-/** A program that reads the status of regions finds the same keys, and the report of each site too. */
-function toRegionForm(
-  report: PairReport,
-): Omit<ReturnType<typeof toPairStatusObject>, 'code' | 'writable'> & Pick<PairReport, 'code' | 'writable' | 'sites'> {
-  const { code, writable, sites } = report;
-  return { ...toPairStatusObject(report), code, writable, sites };
-}
-
-/** `cfha sites status` with a sites file. */
-export async function printDescribedPair(
-  pair: DescribedPair,
-  { json, ...question }: StatusQuestion & { readonly json: boolean },
-  { out }: Output,
-): Promise<number> {
-  const report = combineSiteReports(
-    await withSites(pair, (sites) => querySiteReports(pair, sites, question), question.timeout),
-    pair.file,
-  );
-  out(json ? `${JSON.stringify(report)}\n` : formatPairReport(report, question.verbose));
-  return report.code;
+/** On a site, the advice has no file. A site without a key of its own need not reach the others by ssh. */
+function judgeReports(pair: DescribedPair, reports: readonly SiteReport[]): PairReport {
+  const site = findOwnPairSite(pair);
+  if (site === undefined) return combineSiteReports(reports, pair.file);
+  const [own, ...others] = reports.flatMap((one) => ('status' in one ? one.status : []));
+  if (pair.ssh.identity !== undefined || own?.here.site !== site || others.length > 0)
+    return combineSiteReports(reports);
+  return { ...buildPairAnswers(judgeSiteAlone(own)), sites: reports };
 }

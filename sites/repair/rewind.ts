@@ -155,7 +155,7 @@ export async function preserveWal(site: Site, divergence?: Divergence): Promise<
   const kept = asServiceUser(site.user, () => listDirectory(folder)).length;
   if (kept === 0)
     throw new OperationalError(
-      `${data}/pg_wal has no WAL after ${text}, so the WAL that a rewind would discard cannot be preserved: the data are unchanged. Move the data directory away, then run cfha sites rejoin`,
+      `${data}/pg_wal has no WAL after ${text}, so the WAL that a rewind would discard cannot be preserved: the data are unchanged. Move the data directory away, then run cfha rejoin ${site.spec[site.site].host}`,
     );
   const list = await listCommits(site, divergence, segmentBytes);
   const discarded = summarizeKeptWal({ node: findOwnHost(site).host, folder, isSynchronous: false, list });

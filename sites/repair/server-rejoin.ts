@@ -52,7 +52,7 @@ export type RejoinRequest = Readonly<{ clone: boolean; isUnattended?: boolean }>
 export function expectRejoinNeedsNoConsent(evidence: DivergenceEvidence): void {
   if (mayRejoinUnattended(evidence)) return;
   throw new OperationalError(
-    warnOfRejoin(`No automatic rejoin: ${describeEvidence(evidence)}. Check both databases before cfha sites rejoin`),
+    warnOfRejoin(`No automatic rejoin: ${describeEvidence(evidence)}. Check both databases before cfha rejoin`),
   );
 }
 
@@ -62,7 +62,8 @@ export async function rejoinServer(site: Site, { clone, isUnattended = false }: 
   const isReused = await reuseOrPreserveData(site, clone, isUnattended);
   if (!isReused) await replaceDataWithBaseBackup(site);
   await takeStep({ do: 'start server' }, site).catch((error: unknown) => {
-    if (isReused) site.log(['WARNING', 'If the data of this site are damaged, run cfha sites rejoin --clone']);
+    const { host } = site.spec[site.site];
+    if (isReused) site.log(['WARNING', `If the data of this site are damaged, run cfha rejoin ${host} --clone`]);
     throw error;
   });
   if (site.site === 'second') await takeStep({ do: 'start at boot', enabled: true }, site);

@@ -19,7 +19,9 @@ import * as z from 'zod';
 
 const reportFile = '/run/cfha-global/storage.json';
 const reportBytes = 4000;
-const [testPauseMs, reportPauseMs, maxReportAgeMs] = [2000, 1000, 15_000];
+const testPauseMs = 2000;
+const reportPauseMs = 1000;
+const maxReportAgeMs = 15_000;
 
 const reportSchema = z.object({
   atMs: z.number(),

@@ -94,7 +94,7 @@ export type RegionFacts = {
   readonly isPaused?: boolean;
   /** Whether this node is the first in the list `nodes` of global.yaml. */
   readonly isFirstNode?: boolean;
-  /** Another node of this region, on which `cfha sites switchover` runs. */
+  /** Another node of this region, on which `cfha switchover` runs. */
   readonly switchingNode?: string | undefined;
 };
 
@@ -130,7 +130,7 @@ export type Facts = {
   readonly limit: number;
   /**
    * True with `failover.automatic: false`: while the other site does not answer, this site starts to accept clients
-   * only after `cfha sites confirm-off`.
+   * only after `cfha confirm-off`.
    */
   readonly needsConfirmation?: boolean;
   /** `failover.rejoin`: a site becomes a standby again by itself, and either site takes over. */
@@ -223,6 +223,9 @@ export function takesOverByItself({
 
 /** Whether the other site passes this standby's check. A primary that stays shut to its clients does not. */
 export const passesCheck = ({ other, staysOtherShut }: Facts): boolean => other.answers && staysOtherShut !== true;
+
+/** Returns the name of this server, or of this node of a region. */
+export const getOwnHostName = ({ region, hosts, site }: Facts): string => region?.node ?? hosts[site];
 
 export function getOtherHostName({ hosts, site }: Facts): string {
   return hosts[findOtherSite(site)];

@@ -15,6 +15,7 @@ import {
 import { startsThroughCheck } from './host-files.ts';
 import { decideSiteSteps } from './situations.ts';
 import { isEpochSuperseded } from '../lease/majority.ts';
+import { nameOwnCommands } from './advised-commands.ts';
 
 const getOwnHostName = ({ hosts, site }: Facts): string => hosts[site];
 
@@ -41,7 +42,7 @@ export function decideCheckStart(facts: Facts, passfile: string): Decision {
     if (facts.startsAs === 'nothing')
       return createRefusal([
         'ERROR',
-        'This site has no data directory. If the other site is the primary, run cfha sites rejoin --clone',
+        `This site has no data directory. If the other site is the primary, run ${nameOwnCommands(facts).rejoin} --clone`,
       ]);
     // A standby is always allowed to start, because it accepts no writes.
     return facts.startsAs === 'standby'

@@ -189,6 +189,6 @@ export function suspendTakeover({ region }: Facts): Decision {
   const cause =
     node === undefined
       ? 'the region is paused; to end the pause, run cfha resume'
-      : `cfha sites switchover runs on ${node}`;
+      : `a switchover between the sites runs on ${node}`;
   return createDecision(['WARNING', `The other site does not answer, but this node does not take over: ${cause}`]);
 }

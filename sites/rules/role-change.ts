@@ -9,6 +9,7 @@ import { canFollowOtherSite, isStandbyWithinRegion, needsNewEpoch } from './regi
 import { findAgreedEpoch, calculateEpochWaitMs, isEpochSuperseded, isHolderByMajority } from '../lease/majority.ts';
 import { describeExcessiveLoss, needsAcceptedLoss } from './loss/bound.ts';
 import { warnOfRejoin } from './loss/rejoin-warning.ts';
+import { nameOtherCommands, nameOwnCommands } from './advised-commands.ts';
 
 /** `nothing`: the site streams already. `rewind`: the data are kept if a start or a rewind is enough. */
 export type RejoinMethod = 'nothing' | 'rewind' | 'clone';
@@ -47,24 +48,27 @@ function listRejoinObstacles(facts: Facts): readonly Obstacle[] {
     ];
   const foreign = systemId !== undefined && systemId !== other.systemId;
   return [
-    [other.inRecovery, `${there} is a standby, so there is no primary to follow: run cfha sites status there`],
+    [
+      other.inRecovery,
+      `${there} is a standby, so there is no primary to follow: run ${nameOtherCommands(facts).status} there`,
+    ],
     [
       foreign,
-      `this site has the system identifier ${systemId ?? ''}, but ${there} has ${other.systemId}, so the databases are unrelated: if the data here are not needed, move the data directory away, then run cfha sites rejoin --clone`,
+      `this site has the system identifier ${systemId ?? ''}, but ${there} has ${other.systemId}, so the databases are unrelated: if the data here are not needed, move the data directory away, then run ${nameOwnCommands(facts).rejoin} --clone`,
     ],
     [
       server === 'primary' && gate === 'open',
-      `this site is the primary, and accepts clients: to exchange the roles, run cfha sites switchover on ${there}`,
+      `this site is the primary, and accepts clients: to exchange the roles, run ${nameOtherCommands(facts).switchover} on ${there}`,
     ],
     [
       server !== 'standby' && startsAs !== 'nothing' && holdsLastEpoch(facts),
       warnOfRejoin(
-        `the witnesses name this site as the primary, and ${there} was promoted outside cfha: run cfha sites rejoin there`,
+        `the witnesses name this site as the primary, and ${there} was promoted outside cfha: run ${nameOtherCommands(facts).rejoin} there`,
       ),
     ],
     [
       facts.region !== undefined && !isOtherSiteHolder(facts),
-      `no majority of the witnesses names ${there} as the primary site, so this region keeps its data: run cfha sites status`,
+      `no majority of the witnesses names ${there} as the primary site, so this region keeps its data: run ${nameOwnCommands(facts).status}`,
     ],
   ];
 }
@@ -88,33 +92,34 @@ const listRegionObstacles = (facts: Facts): readonly Obstacle[] => [
 ];
 
 /**
- * Returns why `cfha sites switchover` must not promote this standby; undefined if nothing forbids it. `lag`: the bytes
+ * Returns why `cfha switchover` must not promote this standby; undefined if nothing forbids it. `lag`: the bytes
  * of the primary's WAL that this standby has not received.
  */
 export function findSwitchoverObstacle(facts: Facts, lag: bigint | undefined): string | undefined {
   const { other, server, streams, hosts, site, reports } = facts;
-  const [here, there] = [hosts[site], hosts[findOtherSite(site)]];
+  const here = hosts[site];
+  const there = hosts[findOtherSite(site)];
   return findFirstObstacle([
     [server === 'primary', `${here} is the primary already`],
     ...listRegionObstacles(facts),
     [
       server !== 'standby' || !streams,
-      warnOfRejoin(`${here} is not a streaming standby (${server}): run cfha sites rejoin`),
+      warnOfRejoin(`${here} is not a streaming standby (${server}): run ${nameOwnCommands(facts).rejoin}`),
     ],
     [
       !answersAsPrimary(other),
-      `${there} does not answer as the primary, so a switchover is not possible: run cfha sites status; if the primary is lost, run cfha sites failover`,
+      `${there} does not answer as the primary, so a switchover is not possible: run ${nameOwnCommands(facts).status}; if the primary is lost, run ${nameOwnCommands(facts).failover}`,
     ],
     [
       (lag ?? Infinity) > lagLimits.siteSwitchover,
-      `${here} is ${lag ?? 'an unknown number of'} bytes behind, and clients would wait until it has caught up: wait until cfha sites status shows a lag below ${lagLimits.siteSwitchover} bytes`,
+      `${here} is ${lag ?? 'an unknown number of'} bytes behind, and clients would wait until it has caught up: wait until ${nameOwnCommands(facts).status} shows a lag below ${lagLimits.siteSwitchover} bytes`,
     ],
     [reports !== undefined && calculateEpochWaitMs(reports, site) === undefined, tooFewVotersText],
   ]);
 }
 
 const tooFewVotersText =
-  'too few witnesses answer, or this site’s own voter does not, so this site cannot win the vote for a promotion: cfha sites status shows how many are needed; check systemctl status cfha-global-keeper on this site and on the witnesses';
+  'too few witnesses answer, or this site’s own voter does not, so this site cannot win the vote for a promotion: the status of the pair shows how many are needed; check systemctl status cfha-global-keeper on this site and on the witnesses';
 
 export type FailoverOptions = {
   /** The end of WAL on this standby; undefined if unknown. */
@@ -124,7 +129,11 @@ export type FailoverOptions = {
   readonly isConfirmedOff?: boolean;
 };
 
-/** Returns why `cfha sites failover` must not make this site the primary; undefined if nothing forbids that. */
+/** The option of `cfha confirm-off` takes no value. */
+const nameAcceptOption = ({ isConfirmedOff }: FailoverOptions): string =>
+  isConfirmedOff === true ? '--accept-loss' : '--accept-loss all';
+
+/** Returns why `cfha failover` must not make this site the primary; undefined if nothing forbids that. */
 export function findFailoverObstacle(facts: Facts, options: FailoverOptions): string | undefined {
   return findPermanentObstacle(facts, options) ?? findTemporaryObstacle(facts, options);
 }
@@ -137,14 +146,14 @@ export function findPermanentObstacle(facts: Facts, options: FailoverOptions): s
   if (facts.needsConfirmation !== true || facts.other.answers) return findRoleOrWalObstacle(facts, options);
   const there = facts.hosts[findOtherSite(facts.site)];
   if (options.isConfirmedOff !== true)
-    return `${there} does not answer, and failover.automatic is false: switch ${there} off, then run cfha sites confirm-off ${there}`;
-  // A primary that has started while the other site was down blocks clients. `cfha sites confirm-off` is allowed there
+    return `${there} does not answer, and failover.automatic is false: switch ${there} off, then run cfha confirm-off ${there}`;
+  // A primary that has started while the other site was down blocks clients. `cfha confirm-off` is allowed there
   // too, and opens the port.
   return facts.server === 'primary' ? undefined : findRoleOrWalObstacle(facts, options);
 }
 
 /**
- * Whether this site is a primary on which `cfha sites failover` has nothing to do. The command is needed on a primary
+ * Whether this site is a primary on which `cfha failover` has nothing to do. The command is needed on a primary
  * that was promoted outside cfha, or whose lease the witnesses do not renew. There it asks the witnesses for a new
  * epoch.
  */
@@ -160,16 +169,23 @@ function isReplacedPrimary(facts: Facts): boolean {
 
 function findRoleOrWalObstacle(facts: Facts, { received = 0n, acceptLoss }: FailoverOptions): string | undefined {
   const { other, server, hosts, site, timeline } = facts;
-  const [here, there] = [hosts[site], hosts[findOtherSite(site)]];
+  const here = hosts[site];
+  const there = hosts[findOtherSite(site)];
   return findFirstObstacle([
-    [isReplacedPrimary(facts), warnOfRejoin(`${there} has taken over, and answers: run cfha sites rejoin on ${here}`)],
+    [
+      isReplacedPrimary(facts),
+      warnOfRejoin(`${there} has taken over, and answers: run ${nameOwnCommands(facts).rejoin} on ${here}`),
+    ],
     [isLegitimatePrimary(facts), `${here} is the primary already`],
     ...listRegionObstacles(facts),
     [
       server !== 'standby' && server !== 'primary' && !isStrandedPrimary(facts),
       `the database of ${here} does not run as a standby (${server}): start it first`,
     ],
-    [answersAsPrimary(other) && passesCheck(facts), `${there} is the primary, and answers: run cfha sites switchover`],
+    [
+      answersAsPrimary(other) && passesCheck(facts),
+      `${there} is the primary, and answers: run ${nameOwnCommands(facts).switchover}`,
+    ],
     [
       facts.reports === undefined && refusesCheck(other),
       `the database of ${there} fails the check, but runs and may be committing: stop it, then run this command again`,
@@ -185,7 +201,7 @@ function findRoleOrWalObstacle(facts: Facts, { received = 0n, acceptLoss }: Fail
     ],
     [
       !acceptLoss && detectMissingWal(facts, received) === 'perhaps',
-      `${there} may have WAL that ${here} lacks, on an older timeline: compare both databases. --accept-loss promotes ${here} without this WAL`,
+      `${there} may have WAL that ${here} lacks, on an older timeline: compare both databases. --accept-loss all promotes ${here} without this WAL`,
     ],
   ]);
 }
@@ -201,14 +217,14 @@ function buildTimelineObstacle(facts: Facts, acceptLoss: boolean): Obstacle {
   if (!needsNewEpoch(facts)) return [isOtherTimelineLater(facts), `${problem}: ${describePromotionThere(facts)}`];
   return [
     isOtherTimelineLater(facts) && !acceptLoss,
-    `${problem}: compare both databases. --accept-loss keeps ${here} as the primary, without that timeline`,
+    `${problem}: compare both databases. --accept-loss all keeps ${here} as the primary, without that timeline`,
   ];
 }
 
-const describePromotionThere = ({ isOtherRegion }: Facts): string =>
-  isOtherRegion === true
-    ? 'run cfha sites status there. To give up that WAL, stop PostgreSQL on all nodes there, then run this command again'
-    : 'run cfha sites failover there';
+const describePromotionThere = (facts: Facts): string =>
+  facts.isOtherRegion === true
+    ? `run ${nameOtherCommands(facts).status} there. To give up that WAL, stop PostgreSQL on all nodes there, then run this command again`
+    : `run ${nameOtherCommands(facts).failover} there`;
 
 /**
  * Returns why PostgreSQL's port must stay closed to clients after a promotion; undefined if the port may open. With
@@ -217,11 +233,11 @@ const describePromotionThere = ({ isOtherRegion }: Facts): string =>
  */
 export function findGateOpeningObstacle({ needsConfirmation, other, hosts, site }: Facts): string | undefined {
   return needsConfirmation === true && answersAsPrimary(other)
-    ? `${hosts[findOtherSite(site)]} has started as a primary during the promotion, so the port of this site stays closed to clients: run cfha sites status on both sites`
+    ? `${hosts[findOtherSite(site)]} has started as a primary during the promotion, so the port of this site stays closed to clients: run cfha status on both sites`
     : undefined;
 }
 
-/** The results of the additional tests with which `cfha sites confirm-off` checks that the other site is off. */
+/** The results of the additional tests with which `cfha confirm-off` checks that the other site is off. */
 export type SignsOfLife = {
   readonly isPostgresPortOpen: boolean;
   readonly isSshPortOpen: boolean;
@@ -240,9 +256,9 @@ export function findConfirmationObstacle(facts: Facts, signs: SignsOfLife): stri
   return findFirstObstacle([
     [
       reports === undefined && needsConfirmation !== true,
-      `the pair has no witnesses and fails over automatically, so ${there} could accept clients when it returns: set failover.automatic to false on both sites, or run cfha sites failover`,
+      `the pair has no witnesses and fails over automatically, so ${there} could accept clients when it returns: set failover.automatic to false on both sites, or run ${nameOwnCommands(facts).failover}`,
     ],
-    [other.answers, `${there} is not off, because its database answers: run cfha sites status`],
+    [other.answers, `${there} is not off, because its database answers: run ${nameOwnCommands(facts).status}`],
     [
       signs.isPostgresPortOpen,
       `${there} is not off, because its PostgreSQL port accepts connections: switch ${there} off, then run this command again`,
@@ -270,12 +286,14 @@ function calculateOtherLeaseMs({ reports, site }: Facts): number {
  * Returns an obstacle to a failover that may disappear by itself, such as witnesses that do not answer; undefined if
  * there is none.
  */
-function findTemporaryObstacle(facts: Facts, { acceptLoss }: FailoverOptions): string | undefined {
+function findTemporaryObstacle(facts: Facts, options: FailoverOptions): string | undefined {
+  const { acceptLoss } = options;
   const { hosts, site, reports } = facts;
-  const [here, there] = [hosts[site], hosts[findOtherSite(site)]];
+  const here = hosts[site];
+  const there = hosts[findOtherSite(site)];
   const remedy = answersAsStandby(facts.other)
-    ? `Both sites are standbys: compare both databases. --accept-loss promotes ${here} anyway`
-    : `Start ${there} again; if ${there} is lost permanently, use --accept-loss, which gives up the commits that only ${there} has`;
+    ? `Both sites are standbys: compare both databases. ${nameAcceptOption(options)} promotes ${here} anyway`
+    : `Start ${there} again; if ${there} is lost permanently, use ${nameAcceptOption(options)}, which gives up the commits that only ${there} has`;
   return findFirstObstacle([
     [reports !== undefined && calculateEpochWaitMs(reports, site) === undefined, tooFewVotersText],
     [!acceptLoss && isStrandedPrimary(facts) && !isRogue(facts), `${describeLaterEpoch(facts)}. ${remedy}`],

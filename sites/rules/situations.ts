@@ -63,11 +63,11 @@ export const rulesBySituation: Readonly<Record<Situation, SituationRule>> = {
   'unused epoch of the region': beginEpoch('Another node of this region has requested an epoch: beginning epoch'),
   'standby within the region':  waitInRegion('DEBUG', 'This node is a standby within its region, nothing to do.'),
   'region needs the ticket':    grantRegionTicket,
-  'region must rejoin':         waitInRegion('WARNING', 'The voters do not name this region as the primary site: it has no primary. Run cfha sites status'),
+  'region must rejoin':         waitInRegion('WARNING', 'The voters do not name this region as the primary site: it has no primary. Run cfha status /etc/cfha/global.yaml'),
   'takeover of the region':     waitInRegion('INFO', 'This region has acquired the next epoch: waiting for its promotion'),
   'takeover interrupted':       continueTakeover,
   'takeover suspended':         suspendTakeover,
-  'blocked by the other region': waitInRegion('WARNING', 'The other site has acquired a later epoch (turn as the primary): the port stays closed to clients. Run cfha sites status'),
+  'blocked by the other region': waitInRegion('WARNING', 'The other site has acquired a later epoch (turn as the primary): the port stays closed to clients. Run cfha status /etc/cfha/global.yaml'),
 };
 
 /**

@@ -12,6 +12,7 @@ import {
 } from './facts.ts';
 import { findAgreedEpoch, isEpochSuperseded } from '../lease/majority.ts';
 import { rejoinWarning } from './loss/rejoin-warning.ts';
+import { nameOtherCommands, nameOwnCommands } from './advised-commands.ts';
 
 /** Whether the other site answers as a primary with the same system identifier as this site. */
 function isOtherPrimary({ other, systemId }: Facts): boolean {
@@ -75,19 +76,19 @@ export const stopForLaterTimeline = (facts: Facts): Decision =>
   createDecision(
     [
       'ERROR',
-      `${getOtherHostName(facts)} answers as the primary of a later timeline, and the pair has no witnesses: stopping the local database. Run cfha sites rejoin here. ${rejoinWarning}.${describeKeepingOwnData(facts)}`,
+      `${getOtherHostName(facts)} answers as the primary of a later timeline, and the pair has no witnesses: stopping the local database. Run ${nameOwnCommands(facts).rejoin} here. ${rejoinWarning}.${describeKeepingOwnData(facts)}`,
     ],
     ...stopPrimarySteps,
   );
 
 /**
- * Returns advice on how to keep this site's data. After `cfha sites confirm-off` here, this site may have accepted the
+ * Returns advice on how to keep this site's data. After `cfha confirm-off` here, this site may have accepted the
  * latest writes although its timeline is older.
  */
 function describeKeepingOwnData(facts: Facts): string {
   const there = getOtherHostName(facts);
   return facts.needsConfirmation === true
-    ? ` To keep the data of this site instead: stop PostgreSQL on ${there}, start it here, run cfha sites confirm-off ${there}, then cfha sites rejoin on ${there}.`
+    ? ` To keep the data of this site instead: stop PostgreSQL on ${there}, start it here, run cfha confirm-off ${there}, then ${nameOtherCommands(facts).rejoin} on ${there}.`
     : '';
 }
 
@@ -101,17 +102,17 @@ export const stopForLaterEpoch = (facts: Facts): Decision =>
       'ERROR',
       isRogue(facts)
         ? formatOwnRogueWarning(facts)
-        : `${getOtherHostName(facts)} is the primary now. Stopping the local database; run cfha sites rejoin here. ${rejoinWarning}`,
+        : `${getOtherHostName(facts)} is the primary now. Stopping the local database; run ${nameOwnCommands(facts).rejoin} here. ${rejoinWarning}`,
     ],
     ...stopPrimarySteps,
     { do: 'start at boot', enabled: false },
   );
 
 const formatOwnRogueWarning = (facts: Facts): string =>
-  `The local database was promoted outside cfha (pg_promote, pg_ctl promote), and ${getOtherHostName(facts)} is the primary. Stopping the local database; run cfha sites rejoin here. ${rejoinWarning}`;
+  `The local database was promoted outside cfha (pg_promote, pg_ctl promote), and ${getOtherHostName(facts)} is the primary. Stopping the local database; run ${nameOwnCommands(facts).rejoin} here. ${rejoinWarning}`;
 
 const isOtherTimelineOlder = ({ other, timeline = 0 }: Facts): boolean => other.answers && other.timeline < timeline;
 
 /** Returns the log line that warns about a primary on the other site that was promoted outside cfha. */
 export const formatOtherRogueWarning = (facts: Facts): string =>
-  `${getOtherHostName(facts)} runs as a primary too, but this site holds epoch ${facts.state.epoch}. The other site ${isOtherTimelineOlder(facts) ? 'is the former primary' : 'was promoted outside cfha'}, and its port stays closed to clients. This site stays the primary. Run cfha sites rejoin there. ${rejoinWarning}`;
+  `${getOtherHostName(facts)} runs as a primary too, but this site holds epoch ${facts.state.epoch}. The other site ${isOtherTimelineOlder(facts) ? 'is the former primary' : 'was promoted outside cfha'}, and its port stays closed to clients. This site stays the primary. Run ${nameOtherCommands(facts).rejoin} there. ${rejoinWarning}`;

@@ -3,9 +3,7 @@
 // standby needs.
 import type { ServerStatus, StandbySender } from '../../lib/postgres/server/queries.ts';
 import { isSendingWal } from '../../lib/postgres/server/senders.ts';
-import { findOtherSite } from '../config/site-name.ts';
-import { answersAsPrimary, answersAsStandby, type Facts, type OtherServer, type ReceiverMessage } from './facts.ts';
-import { warnOfRejoin } from './loss/rejoin-warning.ts';
+import { answersAsPrimary, type Facts, type OtherServer, type ReceiverMessage } from './facts.ts';
 
 /** Whether the other site's primary is on a timeline that this standby has not reached. */
 export function isOnFormerTimeline({ other, timeline }: Pick<Facts, 'other' | 'timeline'>): boolean {
@@ -52,29 +50,4 @@ export function addSignOfStream(
  */
 export function findFlushedLsn(senders: readonly StandbySender[], names: readonly string[]): bigint | undefined {
   return senders.find((sender) => names.includes(sender.applicationName) && isSendingWal(sender))?.flushed;
-}
-
-/**
- * Whether the other site is a standby that reports a former timeline. That is no proof, because the report can be
- * outdated.
- */
-function isOtherOnFormerTimeline({ other, timeline }: Facts): boolean {
-  return answersAsStandby(other) && other.timeline < (timeline ?? 0);
-}
-
-/** Returns the host name of the site that is a standby on a former timeline; undefined if neither site is. */
-function findSiteOnFormerTimeline(facts: Facts): string | undefined {
-  const { hosts, site } = facts;
-  if (isOnFormerTimeline(facts)) return hosts[site];
-  return isOtherOnFormerTimeline(facts) ? hosts[findOtherSite(site)] : undefined;
-}
-
-/** Returns what an administrator should do if the pair has a primary and a standby that does not stream. */
-export function selectActionWithoutStream(facts: Facts): string {
-  const standby = findSiteOnFormerTimeline(facts);
-  return standby === undefined
-    ? 'find out why the standby does not stream: check its log'
-    : warnOfRejoin(
-        `cfha sites rejoin on ${standby}, unless its WAL position still advances: that standby reports a former timeline`,
-      );
 }

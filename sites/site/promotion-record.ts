@@ -1,5 +1,4 @@
-// Records what a promotion may lose: each one in the log, and the last one in a file for `cfha sites status`.
-import * as z from 'zod';
+// Records what a promotion may lose: each one in the log, and the last one in a file for `cfha status`.
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { readText } from '../../lib/host/files/disk.ts';
@@ -11,16 +10,9 @@ import type { PossibleLoss } from '../rules/facts.ts';
 import { describeLoss } from '../rules/loss/bound.ts';
 import { keepCommitsPage } from '../rules/loss/rejoin-warning.ts';
 import { recordPromotionEvent } from '../status/history.ts';
-import type { Promotion } from '../status/judge/site-view.ts';
+import { promotionSchema, type Promotion } from '../status/judge/site-view.ts';
 import { writePublicFile } from './public-file.ts';
 import { readEvidence } from './saved-evidence.ts';
-
-export const promotionSchema: z.ZodType<Promotion> = z.object({
-  at: z.iso.datetime(),
-  lossSeconds: z.int().min(0).nullable(),
-  lossBytes: z.number().min(0),
-  lostSlots: z.array(z.string()).exactOptional(),
-});
 
 function listLostSlots({ spec, user }: Site): readonly string[] {
   const own = asServiceUser(user, () => listStoredSlots(spec.postgres.data));

@@ -11,6 +11,7 @@ export const receiverMessageSql = `select latest_end_lsn::text as primary_end,
  from pg_stat_get_wal_receiver() where status = 'streaming' and last_msg_send_time <> last_msg_receipt_time`;
 
 export function readReceiverMessage(row: Row | undefined): ReceiverMessage | undefined {
-  const [primaryEnd, ageMs] = [row && readOptionalLsn(row, 'primary_end'), row?.['age_ms']];
+  const primaryEnd = row && readOptionalLsn(row, 'primary_end');
+  const ageMs = row?.['age_ms'];
   return primaryEnd !== undefined && typeof ageMs === 'number' ? { primaryEnd, ageMs } : undefined;
 }

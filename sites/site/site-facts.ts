@@ -205,7 +205,8 @@ function selectPrimarySlots(
 
 async function lookWithEvidence(site: Site, readGate: GateReader): Promise<SavedEvidence & { readonly facts: Facts }> {
   const { failover } = site.spec;
-  const [saved, began] = [readEvidence(), readMoment()];
+  const saved = readEvidence();
+  const began = readMoment();
   const seen = await observeSite(site, readGate);
   const at = readMoment();
   const times = { elapsedMs: calculateElapsedMs(saved.at, at), lookMs: calculateElapsedMs(began, at) };

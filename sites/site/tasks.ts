@@ -25,7 +25,8 @@ export function createSiteTasks(site: Site): readonly SiteTask[] {
 
 function createCountersTask(site: Site): SiteTask {
   const action = 'restore_counters';
-  const [keep, blame] = [createCounterKeeper(), createBlame()];
+  const keep = createCounterKeeper();
+  const blame = createBlame();
   const advance = (facts: Facts | undefined): void => {
     if (facts === undefined || isTurnedOffAt(site, action)) return;
     const primary = findOwnPrimary(site, facts);

@@ -14,13 +14,17 @@ import type { SiteView } from './judge/site-view.ts';
 
 export type PairAnswers = Readonly<ReturnType<typeof buildPairAnswers>>;
 
-/** `file`: as for `formatPairAdvice`. */
-export function buildPairAnswers(judgement: PairJudgement, file?: string) {
+/** Returns the status that the presenters of a region take. */
+export function buildPairAnswers(judgement: PairJudgement) {
   const { pair, exitCode: code, notWritable, problems, warnings, verdicts } = judgement;
   const ready = problems.length === 0 ? pair.standbys.map(({ here }) => here.host) : [];
-  const [loss, discarded] = [judgeSiteLoss(pair), listLossesJson(pair)];
+  const loss = judgeSiteLoss(pair);
+  const discarded = listLossesJson(pair);
   return replaceUndefined({
     code,
+    writable: notWritable === undefined,
+    address: null,
+    change: null,
     primary: pair.leader?.name,
     not_writable: notWritable?.code,
     write:
@@ -39,14 +43,15 @@ export function buildPairAnswers(judgement: PairJudgement, file?: string) {
     nodes: listSiteNodes(pair),
     backups: listPairBackupResults(pair),
     last_backup: describePairBackups(pair),
-    advice: selectAdvice(judgement, discarded, file),
+    todo: selectAdvice(judgement, discarded),
+    has_todo: selectPairRemedy(judgement) !== undefined || discarded.length > 0,
     remedy: selectPairRemedy(judgement),
-  });
+  }) satisfies StatusObject;
 }
 
-function selectAdvice(judgement: PairJudgement, [loss]: readonly ReportedLoss[], file: string | undefined): string {
-  if (judgement.code !== 0 || loss === undefined) return formatPairAdvice(judgement, file);
-  return addStandingAdvice(adviseOnLoss(loss.node), judgement.warnings, file);
+function selectAdvice(judgement: PairJudgement, [loss]: readonly ReportedLoss[]): string {
+  if (judgement.code !== 0 || loss === undefined) return formatPairAdvice(judgement);
+  return addStandingAdvice(adviseOnLoss(loss.node), judgement.warnings);
 }
 
 const hasWitnesses = ({ views }: Pair): boolean => views.some(({ witnesses }) => witnesses);
@@ -125,7 +130,7 @@ function readStream(view: SiteView, { primary }: Pair): Stream {
 /** A server that fails the check, but takes this primary's WAL, is its standby. */
 function buildUnseenNode(view: SiteView, pair: Pair) {
   const { there, lag, evidence } = view;
-  const isFollower = view === pair.primary && lag !== undefined && evidence?.isOtherSilent === false;
+  const isFollower = view === pair.primary && lag !== undefined && !evidence.isOtherSilent;
   const stream = { streams: isStreamFlowing([view]), lag: selectLag(pair.views) };
   return buildSiteNode(there.host, isFollower && there.timeline === undefined ? { server: 'standby' } : there, stream);
 }
@@ -139,21 +144,10 @@ function listSiteNodes(pair: Pair) {
       .filter((one) => one === primary || standbys.includes(one))
       .map((view) => ({
         ...buildSiteNode(view.here.host, view.here, readStream(view, pair)),
-        address: view.evidence?.address,
+        address: view.evidence.address,
       })),
     ...unseen.map((view) => buildUnseenNode(view, pair)),
     ...silent.map(({ host }) => buildSiteNode(host, { server: 'silent' }, {})),
   ];
   return nodes.filter(({ name }, n) => nodes.findIndex((one) => one.name === name) === n);
-}
-
-/** Returns the status that the presenters of a region take. */
-export function toStatusObject({ advice, ...answers }: PairAnswers) {
-  return {
-    ...answers,
-    writable: answers.not_writable === null,
-    address: null,
-    change: null,
-    todo: advice,
-  } satisfies StatusObject;
 }

@@ -16,7 +16,7 @@ export function recordSiteEvent(site: Site, event: Omit<SiteEvent, 'atMs' | 'nod
       ...event,
       atMs: timeOfDayMs(),
       node: findOwnHost(site).host,
-      by: `cfha ${words.slice(0, 2).join(' ')}`,
+      by: `cfha ${words.slice(0, words[0] === 'sites' || words[0] === 'global' ? 2 : 1).join(' ')}`,
     };
     appendToLog(siteHistoryFile, `\n${JSON.stringify(entry)}`);
   } catch (error) {

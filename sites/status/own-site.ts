@@ -6,11 +6,12 @@ import type { Hosts } from '../../lib/host/hosts.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
-import { createPairStatusReader } from '../commands/status.ts';
+import { createSiteViewReader } from '../commands/status.ts';
 import { isRegion } from '../config/site-hosts.ts';
 import { configFile } from '../config/site-name.ts';
 import { findOwnHost, findServiceUser, readHostConfig, type Site } from '../config/site.ts';
-import type { JudgedSiteStatus } from '../rules/pair-status.ts';
+import { judgePair, type PairJudgement } from './judge/judgement.ts';
+import { derivePair } from './judge/pair.ts';
 import { askOtherHosts, withBothSites } from './site-access.ts';
 
 /** On a node of a region, a command without a file means the region. */
@@ -46,6 +47,8 @@ export function isSiteHost(): boolean {
 }
 
 /** Adds the reports of the other hosts if this site has a key for them, so that all give the same answers. */
-export function readStatusOnSite(site: Site): Promise<JudgedSiteStatus> {
-  return createPairStatusReader({ askOthers: askOtherHosts, commitsRemotely: true })(site);
+export async function judgePairFromSite(site: Site): Promise<PairJudgement> {
+  const readView = createSiteViewReader({ commitsRemotely: true });
+  const [status, others] = await Promise.all([readView(site), askOtherHosts(site)]);
+  return judgePair(derivePair([{ host: status.here.host, status }, ...others]));
 }

@@ -1,102 +1,69 @@
-// Combines the statuses of both sites into one report. A site reports only its own gate, its own services, and the
-// voters that it reaches. So only this report is complete. The functions have no side effects.
-import type { SiteProblem } from '../../meta/status/site-problems.ts';
-import { formatStatus } from '../../status/present/status-text.ts';
-import { formatPairPromises } from '../rules/pair-promises.ts';
-import type { PairStatus } from '../rules/pair-status.ts';
-import { buildPairAnswers, toStatusObject, type PairAnswers } from './answers.ts';
-import { formatPairAdvice, isInDoubt, judgePair, type PairJudgement } from './judge/judgement.ts';
+// The status of a pair, from the reports of its hosts. A host reports only its own gate, its own services, and the
+// voters that it reaches. So only the combination is complete. Pure.
+import { formatAnswer, formatStatus } from '../../status/present/status-text.ts';
+import { describeLoss } from '../rules/loss/bound.ts';
+import { formatRetention } from '../wal-retention/policy.ts';
+import { buildPairAnswers, type PairAnswers } from './answers.ts';
+import { isInDoubt, judgePair } from './judge/judgement.ts';
 import { derivePair, isServing } from './judge/pair.ts';
-import type { ReportOf } from './judge/site-view.ts';
+import type { Promotion, SiteReport, SiteView } from './judge/site-view.ts';
 import { mayAcceptClients } from './judge/writing.ts';
-import { listSiteProblems } from './site-problems.ts';
-import { formatArchiveFindings, formatLag, formatOwnSite, formatPromotion } from './site-text.ts';
 
-export type SiteReport = ReportOf<PairStatus>;
-
-export type PairReport = Omit<PairAnswers, 'code' | 'problems'> & {
+/** The keys of a region's status, and the report of each host. */
+export type PairReport = Omit<PairAnswers, 'code' | 'writable'> & {
   /** 0: healthy. 1: unknown whether clients can write. 3: writable, but a failover would fail. 4: not writable. */
   readonly code: 0 | 1 | 3 | 4;
   /** Null if that is unknown, as when a site that may accept clients has not reported. */
   readonly writable: boolean | null;
-  /** The sites that report a primary whose port is open to clients. */
-  readonly serving: readonly string[];
-  /** The findings of all conditions. `failover_problems` has those that a region calls `problems`. */
-  readonly problems: readonly SiteProblem[];
-  readonly failover_problems: PairAnswers['problems'];
-  /** What an administrator should do; empty if no action is needed. */
-  readonly todo: readonly string[];
   readonly sites: readonly SiteReport[];
 };
 
-const listStatuses = (sites: readonly SiteReport[]): readonly PairStatus[] =>
-  sites.flatMap((site) => ('status' in site ? [site.status] : []));
-
 /** `file`: the sites file, if the advice is to be typed on the administrator's host. */
 export function combineSiteReports(sites: readonly SiteReport[], file?: string): PairReport {
-  const statuses = listStatuses(sites);
-  const judgement = judgePair(derivePair(sites));
-  const answers = buildPairAnswers(judgement, file);
-  const serving = statuses.filter(isServing).map(({ here }) => here.host);
-  const isUnseen = serving.length === 0 && judgement.pair.silent.some((site) => mayAcceptClients(site, statuses));
-  const code = serving.length > 0 ? answers.code : isUnseen ? 1 : 4;
-  return {
-    ...answers,
-    code,
-    writable: isUnseen || isInDoubt(judgement) ? null : code !== 4,
-    serving,
-    problems: listSiteProblems(judgement),
-    failover_problems: answers.problems,
-    todo: listPairActions(judgement, sites),
-    sites,
-  };
+  const pair = derivePair(sites, file);
+  const judgement = judgePair(pair);
+  const answers = buildPairAnswers(judgement);
+  const isServed = pair.views.some(isServing);
+  if (!isServed && pair.silent.some((site) => mayAcceptClients(site, pair.views)))
+    return { ...answers, code: 1, writable: null, sites };
+  const code = isServed ? answers.code : 4;
+  return { ...answers, code, writable: isInDoubt(judgement) ? null : code !== 4, sites };
 }
 
-/** Only the report of both sites knows some causes, and that a watch repairs what the other site sees. */
-function listPairActions(judgement: PairJudgement, sites: readonly SiteReport[]): readonly string[] {
-  const { code, urgent } = judgement;
-  const actions = sites.flatMap(listActions);
-  if (code === 0 || urgent === undefined) return actions;
-  const isCovered = urgent.isAboutRoles === true && urgent.todo?.kind !== 'wait' && actions.length > 0;
-  return isCovered ? actions : [formatPairAdvice(judgement)];
-}
-
-function listActions(site: SiteReport): readonly string[] {
-  if ('silent' in site) return [`find out why ${site.host} reports no status: run cfha sites status there`];
-  const { todo } = site.status;
-  const actions = [...(todo === 'nothing' ? [] : [todo]), ...formatArchiveFindings(site.status)];
-  return actions.map((action) => `on ${site.host}: ${action}`);
-}
-
-function formatSite(site: SiteReport): string {
-  if ('silent' in site) return `${site.host}   no status (${site.silent})`;
-  const { here, witnesses, lease } = site.status;
-  const voters = witnesses === undefined ? '' : `; ${witnesses.answer} of ${witnesses.of} witnesses answer`;
-  const holder = lease === undefined ? '' : `; lease: ${lease.holder ?? 'no site'}`;
-  return `${site.host}   ${formatOwnSite(here)}${voters}${holder}`;
-}
-
-export function toPairStatusObject({ code, failover_problems: problems, ...report }: PairReport) {
-  return toStatusObject({ ...report, problems, code: code === 1 ? 3 : code });
-}
-
-/** Returns the answers in the layout of a region, and then the details. */
+/** Returns the answers in the layout of a region. The lines about each host count as evidence. */
 export function formatPairReport(report: PairReport, verbose = false): string {
-  return `${formatStatus(toPairStatusObject(report), { verbose })}\n${formatPairDetails(report)}`;
+  const { code, not_writable: reason, sites } = report;
+  const answers = formatStatus({ ...report, code: code === 1 ? 3 : code, writable: reason === null }, { verbose });
+  if (!verbose) return answers;
+  const lines = sites.flatMap((site) =>
+    formatAnswer(site.host, 'silent' in site ? [`no status (${site.silent})`] : describeHost(site.status), Infinity),
+  );
+  return `${answers}\n${lines.join('\n')}\n`;
 }
 
-/** Returns the lines that scripts read. */
-export function formatPairDetails({ writable, serving, problems, todo, sites }: PairReport): string {
-  const statuses = listStatuses(sites);
-  const nowhere = writable === null ? 'unknown' : 'nowhere';
-  const lines = [
-    `writable   ${writable === true ? serving.join(' and ') : nowhere}`,
-    ...sites.map(formatSite),
-    ...(statuses.length > 0 ? [`lag   ${formatLag(statuses)}`] : []),
-    ...statuses.flatMap(formatPromotion),
-    ...formatPairPromises(statuses[0]?.promises),
-    ...problems.map(({ code, says, todo: remedy }) => `problem   [${code}] ${says}${remedy && `. Remedy: ${remedy}`}`),
-    ...(todo.length > 0 ? todo : ['nothing']).map((text) => `to do   ${text}`),
+function describeHost({ here, witnesses, lease, outside, kept, promotion }: SiteView): readonly (string | undefined)[] {
+  const { server, timeline, position, gate, epoch, region } = here;
+  const state = [
+    server,
+    timeline !== undefined && `timeline ${timeline}${position === undefined ? '' : ` at ${position}`}`,
+    `gate ${gate}`,
+    `epoch ${epoch}`,
+    region && `node of ${region.name}${region.role === undefined ? '' : ` (${region.role})`}`,
   ];
-  return `${lines.join('\n')}\n`;
+  const isPortTested = outside !== undefined && (server !== 'standby' || outside.reached > 0);
+  return [
+    state.filter(Boolean).join(', '),
+    witnesses &&
+      `${witnesses.answer} of ${witnesses.of} witnesses answer, ${witnesses.needed} are needed to take over, epoch ${witnesses.epoch}; lease: ${lease?.holder ?? 'no site'}`,
+    isPortTested ? `${outside.reached} of ${outside.tried} witnesses reach its PostgreSQL port` : undefined,
+    kept && formatRetention(kept),
+    promotion && describePromotion(promotion),
+  ];
+}
+
+function describePromotion({ at, lossSeconds, lossBytes: bytes, lostSlots }: Promotion): string {
+  const loss = describeLoss({ ms: lossSeconds === null ? undefined : lossSeconds * 1000, bytes });
+  const text = `promoted at ${at}; possible loss: ${loss}`;
+  if (lostSlots === undefined) return text;
+  return `${text}; the consumers of these lost slots lack changes: ${lostSlots.join(', ')}`;
 }

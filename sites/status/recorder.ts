@@ -12,12 +12,12 @@ import type { Output } from '../../lib/host/terminal.ts';
 import { parseSiteEvents, siteHistoryFile } from '../../lib/pair/site-history.ts';
 import { formatSiteRecord, siteRecordDirectory, siteRecordFile } from '../../lib/pair/site-record.ts';
 import type { SiteRecord, SiteSummary } from '../../lib/pair/site-record.ts';
-import { createPairStatusReader } from '../commands/status.ts';
+import { createSiteViewReader } from '../commands/status.ts';
 import { configFile } from '../config/site-name.ts';
 import { readHostConfig } from '../config/site.ts';
 import { printRefusal } from '../site-command.ts';
 import { readInstalledSite } from './own-site.ts';
-import { summarizeSite } from './site-problems.ts';
+import { summarizeSite } from './site-summary.ts';
 
 const intervalMs = 5000;
 /** The shortest pause. If PostgreSQL hangs, one check takes longer than the interval. */
@@ -66,13 +66,13 @@ async function recordStatus(log: (text: string) => void): Promise<void> {
   }
 }
 
-const readPairStatus = createPairStatusReader({ commitsRemotely: false });
+const readSiteView = createSiteViewReader({ commitsRemotely: false });
 
 /** Reads global.yaml again for each record, so that the recorder needs no restart after a change. */
 async function readSiteSummary(log: (text: string) => void): Promise<SiteSummary> {
   const site = await readInstalledSite(log);
   return {
-    ...summarizeSite(await readPairStatus(site), site.spec.witnesses?.hosts ?? []),
+    ...summarizeSite(await readSiteView(site), site.spec.witnesses?.hosts ?? []),
     events: parseSiteEvents(readText(siteHistoryFile)).slice(-50),
   };
 }

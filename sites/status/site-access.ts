@@ -11,7 +11,7 @@ import { listSiteHosts, type SiteHost } from '../config/site-hosts.ts';
 import { siteNames } from '../config/site-name.ts';
 import { findOwnHost, getOtherSiteSpec, listPeerNodes, type PairHost, type Site } from '../config/site.ts';
 import { ownStatusVariable, remoteCommand } from '../paths.ts';
-import type { SiteReport } from './pair-report.ts';
+import type { SiteReport } from './judge/site-view.ts';
 import { parseStatus } from './status-json.ts';
 
 /**
@@ -37,7 +37,7 @@ export async function withBothSites<T>(
 }
 
 /**
- * The time limit for `cfha sites status` on a site. If PostgreSQL hangs there, up to four queries each time out after 5
+ * The time limit for `cfha status` on a site. If PostgreSQL hangs there, up to four queries each time out after 5
  * s. The measurements take up to 10 s. The rest is a margin for the witnesses and ssh.
  */
 const statusTimeoutMs = 55_000;

@@ -1,64 +1,64 @@
-// Validates the output of `cfha sites status --json` that another host has sent. Unknown keys are dropped, and each
-// text becomes one line.
+// The report of one host on the wire. The sites are upgraded one after the other, so the text has what cfha 1.3.0 needs,
+// and a text of that release is read. Pure.
 import * as z from 'zod';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { parseJson } from '../../lib/json.ts';
-import type { PairStatus } from '../rules/pair-status.ts';
-import { promotionSchema } from '../site/promotion-record.ts';
-import { evidenceSchema, writablePlaces } from './judge/evidence.ts';
+import { act } from '../../status/judge/finding.ts';
+import { formatRemedy } from '../../status/report/wording.ts';
+import { describeObstacle, judgeSiteAlone } from './judge/judgement.ts';
+import { wordRoleAdvice } from './judge/remedies.ts';
+import { evidenceSchema, remedySchema, siteViewSchema, type SiteEvidence, type SiteView } from './judge/site-view.ts';
 
-const line = z.string().transform((text) => cleanLine(text));
-const lines = z.array(line).max(100);
-const count = z.int().min(0);
-const bytes = z.string().regex(/^\d{1,20}$/);
-const flag = z.boolean();
-const walPositionFields = { timeline: count.exactOptional(), position: line.exactOptional() };
+/** The words of cfha 1.3.0 for `admits`. */
+const placesOnWire: Readonly<Record<SiteEvidence['admits'], string>> = {
+  here: 'here',
+  peer: 'in this region',
+  'other site': 'there, if its gate is open',
+  nowhere: 'nowhere',
+};
 
-/** Also cleans the keys, because some are printed. */
-function cleanTexts(value: unknown): unknown {
-  const clean = (one: unknown, depth: number): unknown => {
-    if (typeof one === 'string') return cleanLine(one);
-    if (typeof one !== 'object' || one === null) return one;
-    if (depth > 10) return undefined;
-    if (Array.isArray(one)) return one.map((each) => clean(each, depth + 1));
-    return Object.fromEntries(Object.entries(one).map(([key, each]) => [cleanLine(key), clean(each, depth + 1)]));
-  };
-  return clean(value, 0);
+/** Only cfha 1.3.0 reads `next`, `writable`, `todo` and `code`. Returns that code too. */
+export function formatStatusJson(view: SiteView): { json: string; code: number } {
+  const { admits, advice } = view.evidence;
+  const judgement = judgeSiteAlone(view);
+  const remedy = advice && wordRoleAdvice({ remedy: advice.remedy }, view.here.host);
+  const next = remedy && { sentence: formatRemedy(remedy), remedy: advice?.isTentative === true ? undefined : remedy };
+  const code = judgement.exitCode;
+  const json = JSON.stringify({
+    ...view,
+    evidence: { ...view.evidence, admits: placesOnWire[admits], next },
+    writable: code === 4 ? 'nowhere' : placesOnWire[admits],
+    todo: describeObstacle(judgement) ?? 'nothing',
+    code,
+  });
+  return { json, code };
 }
 
-const statusSchema = z.object({
-  here: z.object({
-    host: line,
-    site: z.enum(['first', 'second']),
-    epoch: count,
-    ...walPositionFields,
-    region: z.object({ name: line, role: z.enum(['leading', 'waiting', 'following']).exactOptional() }).exactOptional(),
-    server: z.enum(['stopped', 'starting', 'standby', 'primary', 'hung']),
-    gate: z.enum(['open', 'closed', 'absent']),
-  }),
-  there: z.object({ host: line, server: line, ...walPositionFields }),
-  lag: z.object({ bytes, seconds: z.number().exactOptional() }).exactOptional(),
-  witnesses: z
-    .object({ answer: count, of: count, needed: count, epoch: count, silent: lines.exactOptional() })
-    .exactOptional(),
-  lease: z.object({ holder: line.nullable(), ownVoter: flag }).exactOptional(),
-  promises: z.object({ promised: lines, notPromised: lines }).exactOptional(),
-  outside: z.object({ reached: count, tried: count }).exactOptional(),
-  kept: z
-    .object({ from: line.nullable(), bytes, limit: bytes.nullable(), lost: flag, small: flag, foreign: flag })
-    .exactOptional(),
-  watch: z.enum(['runs', 'stopped', 'cron']).exactOptional(),
-  guard: z.enum(['runs', 'stopped']).exactOptional(),
-  promotion: promotionSchema.exactOptional(),
-  archive: lines.exactOptional(),
-  writable: z.enum(writablePlaces),
-  // Evidence in the form of a later release counts as none.
-  evidence: z.preprocess(cleanTexts, evidenceSchema).optional().catch(undefined),
-  todo: line,
-  code: z.literal([0, 3, 4]),
-});
+const placeSchema = evidenceSchema.shape.admits;
+const wireEvidenceSchema = evidenceSchema
+  .extend({
+    admits: z.preprocess((word) => placeSchema.options.find((place) => placesOnWire[place] === word), placeSchema),
+    next: z.object({ sentence: z.string(), remedy: remedySchema.optional() }).optional(),
+  })
+  .transform(({ next, ...evidence }): SiteEvidence => {
+    if (evidence.advice !== undefined || next === undefined) return evidence;
+    return {
+      ...evidence,
+      advice: { remedy: next.remedy ?? act(next.sentence), isTentative: next.remedy === undefined },
+    };
+  });
+const wireSchema = siteViewSchema.extend({ evidence: wireEvidenceSchema });
 
-/** Returns the status of a site; undefined if the text is not such a status. */
-export function parseStatus(text: string): PairStatus | undefined {
-  return statusSchema.safeParse(parseJson(text)).data;
+/** Makes one line of each text. Also cleans the keys, because some are printed. */
+function cleanTexts(value: unknown, depth = 0): unknown {
+  if (typeof value === 'string') return cleanLine(value);
+  if (typeof value !== 'object' || value === null) return value;
+  if (depth > 11) return undefined;
+  if (Array.isArray(value)) return value.map((each) => cleanTexts(each, depth + 1));
+  return Object.fromEntries(Object.entries(value).map(([key, each]) => [cleanLine(key), cleanTexts(each, depth + 1)]));
+}
+
+/** Returns the report that another host has sent, without unknown keys; undefined if the text is no report. */
+export function parseStatus(text: string): SiteView | undefined {
+  return wireSchema.safeParse(cleanTexts(parseJson(text))).data;
 }

@@ -59,7 +59,7 @@ function decideSlotAdvance(
   to: Lsn | undefined,
 ): SlotStep | undefined {
   if (to === undefined) return undefined;
-  // An invalidated slot stays until the other site streams again, so that `cfha sites status` reports that the retained
+  // An invalidated slot stays until the other site streams again, so that `cfha status` reports that the retained
   // WAL is lost. Then the slot is dropped here, and the next update creates a new slot.
   if (lost) return { do: 'drop slot' };
   return from !== undefined && from < to ? { do: 'move slot', to } : undefined;
@@ -98,7 +98,7 @@ function findFirstNeededLsn({ inRecovery, redo, checkpoint, flushed }: RetainedW
 }
 
 /**
- * The retained WAL as `cfha sites status --json` prints it. Sizes are in bytes. `from`: the first retained LSN; null if
+ * The retained WAL as `cfha status --json` prints it. Sizes are in bytes. `from`: the first retained LSN; null if
  * no WAL is retained. `limit`: null if unlimited.
  */
 export type RetentionStatus = {

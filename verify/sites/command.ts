@@ -1,4 +1,4 @@
-// cfha sites verify. Each site has a packet filter, the gate, which blocks clients unless the site is the primary. The
+// cfha verify for a pair. Each site has a packet filter, the gate, which blocks clients unless the site is the primary. The
 // filter always admits connections from the two sites, so only a third host is treated like a client. If cfha runs on a
 // site, it refuses the drills in which the filter must block the test client.
 import type { Report } from '../../lib/command/plan.ts';
@@ -6,23 +6,25 @@ import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { Connections } from '../../lib/host/connections.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
+import { readSecrets } from '../../region/file/passwords.ts';
+import { singleDeviceName } from '../../region/inventory/fence-devices.ts';
 import type { PairHost } from '../../sites/config/site.ts';
 import { refusedCallText } from '../../sites/login/answer.ts';
 import { readPairHost } from '../../sites/site-command.ts';
+import { describeObstacle, judgeSiteAlone } from '../../sites/status/judge/judgement.ts';
 import { withBothSites } from '../../sites/status/site-access.ts';
 import { hasRegion } from '../../sites/config/site-hosts.ts';
 import { configFile } from '../../sites/config/site-name.ts';
 import type { PairSpec } from '../../sites/config/schema.ts';
-import { secretInput } from '../../lib/host/secrets/secret-input.ts';
+import { secretInput, type SecretInput } from '../../lib/host/secrets/secret-input.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { resolveConfiguredPath, readSmallFile } from '../../lib/host/files/transfer.ts';
 import { findPassword } from '../../lib/postgres/client/passfile.ts';
-import { formatFileProblems } from '../../lib/config-file/yaml-file.ts';
+import { formatFileProblems, type Problem } from '../../lib/config-file/yaml-file.ts';
 import { selectDrills } from '../drills/series.ts';
 import { pairDrills } from './drills.ts';
 import type { PairDrill, PairFenceDevice } from './drill-parts.ts';
 import { usesFenceDevice } from './site-loss-drills.ts';
-import { readFenceDevice } from './fence-device.ts';
 import { readSiteStatuses } from './pair-facts.ts';
 import { createPairPage } from './report-page.ts';
 import { checkPair, planPairDrills, type VerifyPairOptions, type PairVerificationResult } from './verify.ts';
@@ -64,14 +66,13 @@ export async function verifyPairCommand(options: VerifyPairCommandOptions, termi
     return 0;
   }
   const drills = selectDrills(pairDrills, options.only);
-  if ('unknown' in drills)
-    return printRefusal(terminal, `there is no drill ${drills.unknown}: run cfha sites verify --list`);
+  if ('unknown' in drills) return printRefusal(terminal, `there is no drill ${drills.unknown}: run cfha verify --list`);
   const pair = options.pair ?? readPairHost(options, terminal, false);
   if (pair === undefined) return 2;
   if (hasRegion(pair.spec))
     return printRefusal(
       terminal,
-      'a site is a region (a Pacemaker cluster), and these drills need two single servers: run cfha sites status --both, and cfha verify for the region',
+      'a site is a region (a Pacemaker cluster), and these drills need two single servers: run cfha status for the pair, and cfha verify for the region',
     );
   try {
     return await withBothSites(pair, (hosts) => runVerification(options, { ...pair, drills, hosts }, terminal));
@@ -132,6 +133,25 @@ async function requireFullLogins({ names, run }: Hosts): Promise<void> {
 function printRefusal({ err }: Pick<Terminal, 'err'>, text: string): 2 {
   err(`cfha: ${text}\n`);
   return 2;
+}
+
+/**
+ * Returns the fence device with its password; `device` is undefined if global.yaml configures none. A relative path of
+ * the password file is resolved against `folder`.
+ */
+export function readFenceDevice(
+  { fencing }: Pick<PairSpec, 'fencing'>,
+  folder: string,
+  input: SecretInput,
+): { readonly device: PairFenceDevice | undefined } | { readonly problems: readonly Problem[] } {
+  if (fencing === undefined) return { device: undefined };
+  const { problems, passwords } = readSecrets({ fencing }, folder, input);
+  if (problems.length > 0) return { problems };
+  const read = passwords();
+  if ('problem' in read) return { problems: [read.problem] };
+  const { agent, options, hosts } = fencing;
+  const password = read.fencing[singleDeviceName] ?? '';
+  return { device: { agent, hosts, attributes: { ...options, ...(password === '' ? {} : { password }) } } };
 }
 
 /**
@@ -209,11 +229,12 @@ function printReport(
  * recommends.
  */
 async function finishUndo(hosts: Hosts, targets: DatabaseTargets, report: Report): Promise<void> {
-  for (const [host, status] of Object.entries(await readSiteStatuses(hosts)))
-    if (status !== undefined && status.todo !== 'nothing')
-      report('todo', { host, todo: status.todo }, `${host}: to do: ${status.todo}`);
+  for (const [host, status] of Object.entries(await readSiteStatuses(hosts))) {
+    const todo = status && describeObstacle(judgeSiteAlone(status));
+    if (todo !== undefined) report('todo', { host, todo }, `${host}: to do: ${todo}`);
+  }
   if (!(await dropDrillSchema(Object.values(targets))))
     throw new OperationalError(
-      'the schema cfha_verify was not dropped: no site accepts writes. Run the same command again when cfha sites status shows a site that accepts writes',
+      'the schema cfha_verify was not dropped: no site accepts writes. Run the same command again when cfha status shows a site that accepts writes',
     );
 }

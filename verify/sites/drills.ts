@@ -40,7 +40,7 @@ export const pairDrills: readonly PairDrill[] = [
   {
     name: 'switchover',
     says: 'a switchover promotes the standby and loses nothing',
-    breaks: 'nothing: cfha sites switchover',
+    breaks: 'nothing: cfha switchover',
     clients: 'a few seconds, twice: the drill switches back',
     undone: 'a second switchover makes the first site the primary again',
     source: 'CloudForms reference architecture, 5.1.3',
@@ -48,7 +48,7 @@ export const pairDrills: readonly PairDrill[] = [
       {
         do: 'run',
         on: s.standby,
-        says: `cfha sites switchover on ${s.standby}`,
+        says: `cfha switchover --to ${s.standby}`,
         breaks: true,
         seconds: 300,
         script: `${remoteCommand.join(' ')} switchover --yes`,

@@ -3,24 +3,24 @@ import type { PairSpec } from '../../sites/config/schema.ts';
 import { formatTable, type ReportPage } from '../report/html.ts';
 import { escapeMarkup } from '../../lib/markup.ts';
 import { pairDrills } from './drills.ts';
-import type { PairFacts } from './observation.ts';
+import type { InspectedSite } from '../../sites/status/judge/inspection.ts';
 
-type CheckedPair = { readonly facts: PairFacts };
+type CheckedPair = { readonly sites: readonly InspectedSite[] };
 
-export function createPairPage({ facts }: CheckedPair, { first, second, failover, witnesses }: PairSpec): ReportPage {
-  const sites = [facts.first, facts.second].map((site) =>
+export function createPairPage({ sites }: CheckedPair, { first, second, failover, witnesses }: PairSpec): ReportPage {
+  const versions = sites.map((site) =>
     'silent' in site
       ? [escapeMarkup(site.host), escapeMarkup(site.silent), '']
-      : [site.host, site.answers['server'] ?? '', site.answers['cfha'] ?? ''].map(escapeMarkup),
+      : [site.host, site.setup.server ?? '', site.setup.cfha].map(escapeMarkup),
   );
   const settings = [
     ['failover', `after ${String(failover.failures)} failed checks, one every ${String(failover.interval)} s`],
     ['witnesses', witnesses === undefined ? 'none' : witnesses.hosts.join(', ')],
   ].map((row) => row.map(escapeMarkup));
   return {
-    title: `cfha sites verify: ${first.host} and ${second.host}`,
+    title: `cfha verify: ${first.host} and ${second.host}`,
     drills: pairDrills,
     nodes: [first.host, second.host],
-    configuration: [formatTable(sites, ['site', 'PostgreSQL', 'cfha']), formatTable(settings)].join('\n'),
+    configuration: [formatTable(versions, ['site', 'PostgreSQL', 'cfha']), formatTable(settings)].join('\n'),
   };
 }

@@ -9,7 +9,7 @@ import { pollUntilGood } from '../drills/polling.ts';
 import type { DrillResult } from '../drills/result.ts';
 import type { DrillContext, SystemUnderTest } from '../drills/system.ts';
 import type { PhaseLogPatterns } from '../measure/phases.ts';
-import type { PairStatus } from '../../sites/rules/pair-status.ts';
+import type { SiteView } from '../../sites/status/judge/site-view.ts';
 import type { PairBaseline } from './drill-parts.ts';
 import { acceptsWrites, describePair, isStreaming, findPairProblems } from './observation.ts';
 import { listRebootedSites, type ObservedSite } from './observation.ts';
@@ -53,11 +53,11 @@ async function waitUntilHealthy({ hosts }: DrillContext, baseline: PairBaseline)
 }
 
 /**
- * Runs on the first site the next command that makes it the primary again after a failover: first `cfha sites rejoin`,
- * then `cfha sites switchover`.
+ * Runs on the first site the next command that makes it the primary again after a failover: first `cfha rejoin`,
+ * then `cfha switchover`.
  */
 async function continueFailback(
-  states: HostStates<PairStatus>,
+  states: HostStates<SiteView>,
   { hosts, log }: DrillContext,
   { primary, standby }: PairBaseline,
 ): Promise<void> {
@@ -65,7 +65,7 @@ async function continueFailback(
   const isStopped = getOwn(states, primary)?.here.server === 'stopped';
   const command = isStopped ? 'rejoin' : isStreaming(getOwn(states, primary)) ? 'switchover' : undefined;
   if (command === undefined) return;
-  log(`cfha sites ${command} on ${primary}`);
+  log(`cfha ${command} of ${primary}`);
   await runScript(hosts, primary, { text: `${remoteCommand.join(' ')} ${command} --yes\n`, seconds: 600 });
 }
 
@@ -76,6 +76,6 @@ async function continueFailback(
 function listFailbackNotes({ name, played }: DrillResult, { primary, standby }: PairBaseline): readonly string[] {
   if (played?.primaryAfter !== standby || name === 'switchover') return [];
   return [
-    `after a real failure an administrator must fail back: cfha sites rejoin, then cfha sites switchover, on ${primary} (this drill has done both)`,
+    `after a real failure an administrator must fail back: cfha rejoin ${primary}, then cfha switchover --to ${primary} (this drill has done both)`,
   ];
 }

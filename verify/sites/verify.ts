@@ -12,10 +12,9 @@ import type { DrillContext } from '../drills/system.ts';
 import { describeCriticalProblem, type VerificationResult } from '../verification-result.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import type { PairSpec } from '../../sites/config/schema.ts';
-import { judgePairChecks } from './checks.ts';
+import { inspectPair, type InspectedSite } from '../../sites/status/judge/inspection.ts';
 import type { PairDrill, PairBaseline } from './drill-parts.ts';
-import type { PairFacts } from './observation.ts';
-import { readPairFacts } from './pair-facts.ts';
+import { inspectSites } from './pair-facts.ts';
 import { siteInventoryCall } from './site-facts.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { createPairSystem } from './system.ts';
@@ -28,13 +27,13 @@ export type VerifyPairOptions = Pick<PairBaseline, 'fencing' | 'runsOnSite'> & {
   readonly progress: (result: DrillResult) => void;
 };
 
-export type PairVerificationResult = VerificationResult & { readonly facts: PairFacts };
+export type PairVerificationResult = VerificationResult & { readonly sites: readonly InspectedSite[] };
 
 /** Runs only the read-only checks, without drills. */
 export async function checkPair(hosts: Hosts, spec: PairSpec): Promise<PairVerificationResult> {
   const beganMs = timeOfDayMs();
-  const facts = await readPairFacts(hosts, spec);
-  const verdicts = judgePairChecks(facts);
+  const sites = await inspectSites(hosts, spec);
+  const verdicts = inspectPair(sites);
   return {
     subject: 'pair',
     verdicts,
@@ -43,7 +42,7 @@ export async function checkPair(hosts: Hosts, spec: PairSpec): Promise<PairVerif
     changed: undefined,
     beganMs,
     endedMs: timeOfDayMs(),
-    facts,
+    sites,
   };
 }
 
@@ -75,7 +74,7 @@ async function runPairDrills(
   log('-- restoring the state before the drills');
   const isDropped = await dropDrillSchema(writeTargets);
   const changed = [
-    ...(isDropped ? [] : ['the schema cfha_verify was not dropped: run cfha sites verify --undo']),
+    ...(isDropped ? [] : ['the schema cfha_verify was not dropped: run cfha verify --undo']),
     ...listStateDifferences(before, await readPairInventory(hosts)),
   ];
   return { ...checked, drills: results, changed, endedMs: timeOfDayMs() };

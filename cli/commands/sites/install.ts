@@ -1,4 +1,4 @@
-// cfha sites install
+// cfha sites install, and cfha sites remove
 import { declareCommand } from '../../declaration.ts';
 import { declareSwitch } from '../../options/values.ts';
 import { siteChangeOptions } from './config-option.ts';
@@ -19,5 +19,20 @@ export const installDeclaration = declareCommand({
   run: async (options, { terminal }) => {
     const { installCommand } = await import('../../../sites/host-commands.ts');
     return installCommand(options, terminal());
+  },
+});
+
+export const removeDeclaration = declareCommand({
+  word: 'remove',
+  summary: 'Remove the units and files of cfha sites install from this host; PostgreSQL and its data stay',
+  group: 'build',
+  target: 'site',
+  effect: 'changes data',
+  options: { ...siteChangeOptions },
+  examples: [['cfha sites remove', 'show the consequences, and ask for confirmation']],
+  exitCodes: { 0: 'done', 1: 'failed, or not everything was removed', 2: 'refused; nothing was changed' },
+  run: async (options, { terminal }) => {
+    const { removeCommand } = await import('../../../sites/host-commands.ts');
+    return removeCommand(options, terminal());
   },
 });

@@ -46,6 +46,21 @@ export const partnerCallDeclarations: readonly Command[] = [
     summary: 'Begin, end or report the pause of this host, as standard input requests',
     run: async (_, { terminal }) => (await import('../../../sites/pause/step.ts')).pauseStepCommand(terminal()),
   }),
+  declareCommand({
+    ...partnerCall,
+    effect: 'reads',
+    word: 'status',
+    summary: 'Print the report of this host for another one, or record the status for cfha serve',
+    options: { json: { type: 'boolean' }, record: { type: 'boolean' }, config: configOption },
+    check: ({ json, record }) => json === true || record === true || 'cfha status shows the status of a pair',
+    run: async ({ record, config }, { terminal, output }) => {
+      if (record !== true)
+        return (await import('../../../sites/status/command.ts')).printSiteView({ config }, terminal());
+      const { recordStatusCommand } = await import('../../../sites/status/recorder.ts');
+      const { createSiteEventTask } = await import('../../../history/recorder/site-events.ts');
+      return recordStatusCommand(output, createSiteEventTask(output.out));
+    },
+  }),
   declareSwitchoverStep('hand-over', 'Give up the role of the primary for a switchover'),
   declareSwitchoverStep('take-back', 'Become the primary again after a failed switchover'),
 ];

@@ -6,11 +6,10 @@ function declareService(name: string, summary: string): Command {
   return declareCommand({
     word: name,
     summary,
-    group: 'service',
+    group: 'internal',
     target: 'site',
     effect: 'changes data',
     options: { config: configOption },
-    examples: [[`cfha sites ${name}`, 'the call in the systemd unit']],
     run: async ({ config }, { terminal }) => {
       const { serviceCommand } = await import('../../../sites/services.ts');
       return serviceCommand(name, { config }, terminal());
@@ -50,6 +49,8 @@ export const serviceDeclarations: readonly Command[] = [
       'gate make: at boot, create the packet filter that blocks clients, unless it exists already',
     ),
     word: 'gate',
+    group: 'service',
+    examples: [['cfha sites gate make', 'the call in the systemd unit; also after a reload of iptables']],
     effect: 'changes hosts',
     positionals: { what: { choices: ['make'], demandOption: true, describe: 'The action' } },
   },

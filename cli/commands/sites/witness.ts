@@ -56,10 +56,9 @@ const removeDeclaration = declareCommand({
 const runDeclaration = declareCommand({
   word: 'run',
   summary: 'Run the service of this witness, which votes on which site may accept clients',
-  group: 'service',
+  group: 'internal',
   target: 'witness',
   effect: 'changes data',
-  examples: [['cfha sites witness run', 'the call in the systemd unit']],
   run: async (_, { terminal }) => (await loadWitnessCommands()).runWitnessCommand(terminal()),
 });
 

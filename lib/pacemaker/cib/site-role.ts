@@ -21,7 +21,7 @@ const constraintId = 'cfha-site-ticket';
 const upstreamId = 'cfha-site-upstream';
 
 /**
- * The attribute that marks the node on which `cfha sites switchover` runs. Pacemaker deletes the attribute if the node
+ * The attribute that marks the node on which `cfha switchover` runs. Pacemaker deletes the attribute if the node
  * is lost.
  */
 export const switchoverAttribute = { name: 'cfha-site-switchover', lifetime: 'reboot' } as const;

@@ -14,7 +14,7 @@ import {
 import { listHostUpdateSteps, type RollingOptions } from '../../../update/rolling.ts';
 import type { PairSpec } from '../../config/schema.ts';
 import { lockFile, remoteCommand } from '../../paths.ts';
-import type { SiteReport } from '../../status/pair-report.ts';
+import type { SiteReport } from '../../status/judge/site-view.ts';
 import { querySiteStatus } from '../../status/site-access.ts';
 import { findServingSite, listProtectionGaps } from '../protection.ts';
 

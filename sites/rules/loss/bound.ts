@@ -150,7 +150,7 @@ export function exceedsLossLimit({ loss, lossLimit }: Pick<Facts, 'loss' | 'loss
 }
 
 /**
- * Whether `cfha sites failover` needs `--accept-loss`. The WAL of a server that answers is compared instead. If a site
+ * Whether `cfha failover` needs `--accept-loss`. The WAL of a server that answers is compared instead. If a site
  * without witnesses always waits for an administrator, that wait does not count. Only the administrator can know since
  * when the other site is off.
  */

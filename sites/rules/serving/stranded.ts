@@ -5,7 +5,7 @@ import { getOtherHostName, type Facts } from '../facts.ts';
 
 /**
  * Whether this site has a primary's data, but has lost its epoch to a later one, and has no other site to follow. Its
- * server may be stopped. If the other site is lost for good, only `cfha sites failover` lets this site serve again.
+ * server may be stopped. If the other site is lost for good, only `cfha failover` lets this site serve again.
  */
 export function isStrandedPrimary(facts: Facts): boolean {
   const { other, reports, site, state } = facts;

@@ -13,6 +13,7 @@ import {
 import { addRestOfLease, describeExcessiveLoss } from '../loss/bound.ts';
 import { isBehindRegionFailover } from '../region.ts';
 import { planEpochAcquisition, planGateClosing, planPromotion, type SituationRule } from './shared.ts';
+import { nameOwnCommands } from '../advised-commands.ts';
 
 export function continuePromotion(facts: Facts): Decision {
   const epoch = facts.state.requested;
@@ -55,7 +56,7 @@ function findStreamedEpoch(facts: Facts): number | undefined {
 export function reportTwoStandbys(facts: Facts): Decision {
   const there = getOtherHostName(facts);
   if (facts.isOtherRegion !== true) {
-    const text = `${there} answers, but it is a standby as well. No site is the primary: run cfha sites failover on one of the two`;
+    const text = `${there} answers, but it is a standby as well. No site is the primary: run ${nameOwnCommands(facts).status}, which names the site to promote`;
     return createDecision(['WARNING', text], ...planGateClosing(facts));
   }
   const text = `${there} answers only with standbys: waiting for a failover within that region. If none follows, run cfha status there`;
@@ -95,7 +96,7 @@ export function waitForOtherRole(facts: Facts): Decision {
 }
 
 export function waitForAcceptedLoss(facts: Facts): Decision {
-  const advice = `Bring ${getOtherHostName(facts)} back, or give up those commits with cfha sites failover --accept-loss`;
+  const advice = `Bring ${getOtherHostName(facts)} back, or give up those commits with ${nameOwnCommands(facts).failover} --accept-loss all`;
   const text = `${describeFailedCheck(facts)}. Not promoting myself: ${describeExcessiveLoss(facts)}. ${advice}`;
   return createDecision(['WARNING', text], planFailureIncrement(facts));
 }
@@ -116,7 +117,7 @@ export function countFailure(facts: Facts): Decision {
   const { state, limit } = facts;
   const text = takesOverByItself(facts)
     ? `Current failure count ${state.failures + 1} less than threshold ${limit}, waiting`
-    : 'Only an administrator promotes the first site: run cfha sites failover';
+    : `Only an administrator promotes the first site: run ${nameOwnCommands(facts).failover}`;
   return createFailedCheckDecision(facts, text, planFailureIncrement(facts));
 }
 
@@ -132,7 +133,7 @@ export function waitForConfirmation(facts: Facts): Decision {
   return createDecision(
     [
       'WARNING',
-      `${there} ${state}, and failover.automatic is false: the port stays closed to clients. If ${there} is off, run cfha sites confirm-off ${there}, which gives up the commits that only ${there} has`,
+      `${there} ${state}, and failover.automatic is false: the port stays closed to clients. If ${there} is off, run cfha confirm-off ${there}, which gives up the commits that only ${there} has`,
     ],
     ...planGateClosing(facts),
   );
@@ -141,7 +142,7 @@ export function waitForConfirmation(facts: Facts): Decision {
 export function waitForAdministrator(facts: Facts): Decision {
   return createFailedCheckDecision(
     facts,
-    `${facts.limit} failures reached, but this site has not streamed from the last primary, so an administrator must decide: run cfha sites failover, which gives up the commits that only that primary has`,
+    `${facts.limit} failures reached, but this site has not streamed from the last primary, so an administrator must decide: run ${nameOwnCommands(facts).failover}, which gives up the commits that only that primary has`,
   );
 }
 

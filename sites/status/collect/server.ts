@@ -1,11 +1,17 @@
 // Measures the server of this site with the meters of a region.
+import { statSync } from 'node:fs';
 import type { ActionContext } from '../../../agent/context.ts';
 import { readAgentCall } from '../../../agent/invocation.ts';
 import { monotonicMs, waitAtMost } from '../../../lib/host/clock.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
+import { unitFilePath } from '../../../lib/host/processes/systemd.ts';
 import { formatErrorMessage } from '../../../lib/host/system-error.ts';
+import { queryJobTable } from '../../../lib/jobs/server.ts';
+import { parseSiteResults, resultsTable } from '../../../lib/jobs/site-results.ts';
 import { siteOutbox } from '../../../lib/pair/site-record.ts';
 import { formatConninfo } from '../../../lib/postgres/client/conninfo.ts';
+import { openSession, type ConnectionTarget } from '../../../lib/postgres/client/session.ts';
+import { backupTimerInstallAttribute, type NodeAttributes } from '../../../meta/job-results.ts';
 import { createApplicationMeter } from '../../../status/collect/application/meter.ts';
 import { readPrimaryTarget } from '../../../status/collect/commit/on-primary.ts';
 import { testCommit } from '../../../status/collect/commit/test-commit.ts';
@@ -31,7 +37,7 @@ import { loginTopic, type ReplicationLogin } from '../../../status/facts/topics/
 import { serverTopic, type ServerFitness } from '../../../status/facts/topics/server.ts';
 import type { Warning } from '../../../status/judge/finding.ts';
 import { backlogTopic } from '../../../status/judge/nodes/backlog.ts';
-import { hasRegion, listHostAddresses, listHostNames } from '../../config/site-hosts.ts';
+import { hasRegion, listHostAddresses, listHostNames, isRegion } from '../../config/site-hosts.ts';
 import { siteNames } from '../../config/site-name.ts';
 import { findOwnHost, getOtherSiteSpec, type Site } from '../../config/site.ts';
 import { buildTlsConninfo } from '../../config/tls.ts';
@@ -41,10 +47,9 @@ import { isStandbyWithinRegion } from '../../rules/region.ts';
 import { hasOtherPrimaryNoLease } from '../../rules/serving/other-site.ts';
 import { isStorageStalled } from '../../rules/serving/own-storage.ts';
 import { buildLocalConnectionTarget, readLivePidFile } from '../../site/local-server.ts';
-import { warningsTopic } from '../judge/evidence.ts';
+import { warningsTopic } from '../judge/site-view.ts';
 import { jobsTopic, restorableTopic } from '../judge/jobs.ts';
 import { findReasonNotToMeasure } from '../../../meta/automatic/actions.ts';
-import { hasScheduledBackups, readSiteJobs } from './jobs.ts';
 import { readRestorable } from './restorable.ts';
 
 const limitMs = 10_000;
@@ -188,16 +193,34 @@ const hasPrimaryToFollow = (facts: Facts): boolean =>
   !isStandbyWithinRegion(facts) &&
   (answersAsPrimary(facts.other) || refusesCheck(facts.other));
 
+const statBackupTimer = () => statSync(unitFilePath('cfha-backup.timer'), { throwIfNoEntry: false });
+
+const hasScheduledBackups = ({ region }: Facts): boolean => region === undefined && statBackupTimer() !== undefined;
+
+/** Returns nothing unless bootstrap has scheduled backups on this site. A region reports its own. */
+async function readSiteJobs({ spec, site }: Site, target: ConnectionTarget): Promise<readonly NodeAttributes[]> {
+  const timer = statBackupTimer();
+  if (timer === undefined || isRegion(spec[site])) return [];
+  const since = {
+    name: spec[site].host,
+    attributes: { [backupTimerInstallAttribute]: String(Math.floor(timer.mtimeMs / 1000)) },
+  };
+  const session = await openSession(target);
+  try {
+    return [since, ...parseSiteResults(await queryJobTable(session, resultsTable))];
+  } finally {
+    session.end();
+  }
+}
+
 /** A standby's archives count only once it has no primary. */
 const mayHaveToRestore = (facts: Facts): boolean =>
   runs(facts) && !hasPrimaryToFollow(facts) && hasScheduledBackups(facts);
 
 export function createSiteServerMeter(): Meter<Measurements[string]> {
-  const [measureApplication, measureBacklog, readNeeds] = [
-    createApplicationMeter(),
-    createBacklogMeter(),
-    createNeedsReader(),
-  ];
+  const measureApplication = createApplicationMeter();
+  const measureBacklog = createBacklogMeter();
+  const readNeeds = createNeedsReader();
   const access = (site: Site): ScriptAccess => ({ view: describeSiteSetup(site), exec: site.exec });
   const listDirectories = keepResult(60, (site) => listNeededDirectories(access(site), ['/run', stateFolder]));
   const meters = [

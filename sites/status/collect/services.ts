@@ -10,12 +10,11 @@ import { calculateLeaseMs } from '../../lease/majority.ts';
 import { canVoterRecord } from '../../lease/record-test.ts';
 import { deriveVoterKey } from '../../lease/voter-keys.ts';
 import { isAutomaticRejoinRunning, readRepairAttempt } from '../../repair/repairs.ts';
-import type { WatchWork } from '../../rules/advice/automatic.ts';
 import type { Facts } from '../../rules/facts.ts';
 import { cronFile, watchUnitName } from '../../rules/host-files.ts';
-import type { PairStatus } from '../../rules/pair-status.ts';
 import { readEvidence } from '../../site/saved-evidence.ts';
-import type { SiteTests } from '../judge/evidence.ts';
+import type { WatchWork } from '../judge/roles.ts';
+import type { SiteTests, SiteView } from '../judge/site-view.ts';
 
 /** A look may wait for each of its timeouts. */
 const longestLookMs = 20_000;
@@ -23,7 +22,7 @@ const longestLookMs = 20_000;
 export async function readWatchState({
   exec,
   spec,
-}: Site): Promise<{ watch: PairStatus['watch']; isWatchStalled: boolean }> {
+}: Site): Promise<{ watch: SiteView['watch']; isWatchStalled: boolean }> {
   if (exists(cronFile)) return { watch: 'cron', isWatchStalled: false };
   const { stdout } = await exec({
     argv: ['systemctl', 'show', '--property=ActiveState,MainPID', watchUnitName],

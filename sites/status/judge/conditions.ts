@@ -14,10 +14,10 @@ import {
   listStandbyMembers,
   readValue,
 } from '../../../status/judge/servers/members.ts';
-import { warningsTopic } from './evidence.ts';
 import { findIf, findOnHosts } from './finding.ts';
 import { findPairBackupWarnings, jobsTopic } from './jobs.ts';
 import type { Pair, PairFinding } from './pair.ts';
+import { warningsTopic } from './site-view.ts';
 import {
   findAbsentStandbys,
   findBrokenStreams,
@@ -31,7 +31,8 @@ import {
   findUnrecordedStreams,
 } from './standby.ts';
 import {
-  doubtOlderVoters,
+  doubtUntestedVoters,
+  findEndingLease,
   findManualTakeover,
   findPausedSites,
   findStalledWatches,
@@ -57,7 +58,7 @@ const ofStandby = { needs: ['ofStandby'] } as const;
 const findArchiveFaults = findOnHosts('views', ({ here: { host }, archive = [] }) =>
   findIf(archive.length > 0, {
     code: 'SITE_ARCHIVE',
-    says: `the WAL archives of ${host} need repair`,
+    says: `the WAL archives of ${host} need repair: ${archive.join('; ')}`,
     todo: act('cfha sites archive', host),
   }),
 );
@@ -107,7 +108,8 @@ export const pairConditions: Readonly<Record<Effect, readonly Condition<Pair, Pa
     addDoubts(shared.standbysAdmitApplication, doubtUnmeasuredRoles),
     { name: 'nodes_in_service', find: findAbsentStandbys, ...ofStandby },
     { name: 'servers_answer', find: findSilentSites, needs: ['leader'] },
-    { name: 'voters_suffice', find: (pair) => [...findTooFewVoters(pair), ...doubtOlderVoters(pair)], ...ofStandby },
+    { name: 'voters_suffice', find: (pair) => [...findTooFewVoters(pair), ...doubtUntestedVoters(pair)], ...ofStandby },
+    { name: 'lease_renewed', find: findEndingLease, needs: ['primary'] },
     { name: 'standby_streams', find: findBrokenStreams, needs: ['leader', 'ofStandby'] },
     { name: 'watches_check', find: findStalledWatches, ...ofStandby },
     { name: 'loss_within_limit', find: findExcessiveLoss, ...ofStandby },

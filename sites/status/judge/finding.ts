@@ -11,8 +11,8 @@ type Found = Omit<PairFinding, 'code'> & { readonly code: SiteProblemCode | Prob
 export const findIf = (applies: boolean | undefined, found: Found): readonly PairFinding[] =>
   applies === true ? [{ answer: 'no', ...found }] : [];
 
-export const aboutRoles = ({ views }: Pair): Pick<PairFinding, 'todo' | 'isAboutRoles'> => ({
-  todo: selectRoleRemedy(views),
+export const aboutRoles = (pair: Pair): Pick<PairFinding, 'todo' | 'isAboutRoles'> => ({
+  todo: selectRoleRemedy(pair),
   isAboutRoles: true,
 });
 
@@ -22,10 +22,4 @@ export function findOnHosts(
   find: (view: SiteView, pair: Pair) => readonly PairFinding[],
 ): (pair: Pair) => readonly PairFinding[] {
   return (pair) => pair[among].flatMap((view) => find(view, pair).map((one) => ({ node: view.here.host, ...one })));
-}
-
-/** Says that only a host's own status shows `what`, and why that is missing. */
-export function describeBlindSpot({ views, silent }: Pair, host: string, what: string): string {
-  if (views.some(({ here }) => here.host === host)) return `the older cfha of ${host} does not report ${what}`;
-  return `only ${host} sees ${what}${silent.length === 0 ? ' (cfha sites status --both asks it)' : ''}`;
 }

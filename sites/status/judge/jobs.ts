@@ -1,5 +1,6 @@
 // What a pair can restore now. The jobs' results reach both sites, but a backup lies in one site's archive. Pure.
 import * as z from 'zod';
+import { quoted } from '../../../lib/host/processes/shell.ts';
 import { recordOf } from '../../../lib/record-schema.ts';
 import {
   buildJobAttributeName,
@@ -77,14 +78,16 @@ function selectJobRecords({ host, nodes, restorable }: Backups): JobRecords {
 export function findPairBackupWarnings(pair: Pair): readonly PairFinding[] {
   const backups = readBackups(pair);
   const { host } = backups;
+  const { file } = pair;
   const lost: PairFinding = {
     code: 'BACKUP_OLD',
     node: host,
     says: `${host} can read no backup that leads to its data, so nothing can be restored`,
-    todo: pair.leader && act('cfha backup take', host),
+    todo: pair.leader && (file === undefined ? act('cfha backup take', host) : act(`cfha backup take ${quoted(file)}`)),
     isAlwaysAdvised: true,
   };
-  return [...(hasLostBackups(backups) ? [lost] : []), ...findBackupWarnings(selectJobRecords(backups), pair.now)];
+  const records = { ...selectJobRecords(backups), fileArgument: file === undefined ? '' : ` ${quoted(file)}` };
+  return [...(hasLostBackups(backups) ? [lost] : []), ...findBackupWarnings(records, pair.now)];
 }
 
 export function listPairBackupResults(pair: Pair): ReturnType<typeof listBackupResults> {

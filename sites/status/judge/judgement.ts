@@ -2,13 +2,13 @@
 import { unknownWriteCode } from '../../../meta/status/problems.ts';
 import { adviseBesideWork } from '../../../status/judge/advice/work-advice.ts';
 import { judgeCondition, type Effect, type Verdict } from '../../../status/judge/condition.ts';
-import { act, isUnknown, removeRepeatedFindings, type Remedy } from '../../../status/judge/finding.ts';
+import { act, isUnknown, removeRepeatedFindings } from '../../../status/judge/finding.ts';
 import type { StatusExitCode } from '../../../status/report/region-status.ts';
 import { formatRemedy } from '../../../status/report/wording.ts';
 import { warnOfRejoin } from '../../rules/loss/rejoin-warning.ts';
 import { pairConditions } from './conditions.ts';
-import type { Pair, PairFinding } from './pair.ts';
-import { addressToPair } from './remedies.ts';
+import { derivePair, type Pair, type PairFinding } from './pair.ts';
+import type { PairRemedy } from './remedies.ts';
 import type { SiteView } from './site-view.ts';
 import { listLossesJson } from '../../../status/report/losses.ts';
 
@@ -63,7 +63,8 @@ export function judgePair(pair: Pair): PairJudgement {
     removeRepeatedFindings(
       verdicts.filter(({ effect }) => effects.includes(effect)).flatMap(({ findings }) => findings),
     );
-  const [obstacles, warnings] = [list('writing'), list('loss', 'upkeep')];
+  const obstacles = list('writing');
+  const warnings = list('loss', 'upkeep');
   const problems = sortByWeight(list('failover'));
   const outage = obstacles.find(isOutage);
   const causes = outage?.isAboutRoles === true ? problems.filter((one) => isCauseOfOutage(one, outage, pair)) : [];
@@ -82,6 +83,10 @@ export function judgePair(pair: Pair): PairJudgement {
   };
 }
 
+/** Judges the pair by the report of one host. */
+export const judgeSiteAlone = (status: SiteView): PairJudgement =>
+  judgePair(derivePair([{ host: status.here.host, status }]));
+
 /**
  * A fault of a service counts on the standby that would take over, and on a primary without a lease that no standby
  * replaces.
@@ -92,42 +97,29 @@ function isCauseOfOutage({ code, node }: PairFinding, outage: PairFinding, { sta
   return isSuccessor || (node === outage.node && outage.todo?.kind !== 'wait');
 }
 
-export function selectPairRemedy({ urgent, pair }: PairJudgement): Remedy | undefined {
+export function selectPairRemedy({ urgent, pair }: PairJudgement): PairRemedy | undefined {
   return urgent && (urgent.todo ?? act('read the PostgreSQL log', urgent.node ?? pair.leader?.name));
 }
 
-/** `file`: the sites file, if the reader is on the administrator's host. */
-export function formatPairAdvice(judgement: PairJudgement, file?: string): string {
+export function formatPairAdvice(judgement: PairJudgement): string {
   const { urgent, warnings, code } = judgement;
   const remedy = selectPairRemedy(judgement);
   if (remedy === undefined) return 'nothing';
-  const advice = formatRemedyFor(remedy, file);
+  const advice = remedy.note === undefined ? formatRemedy(remedy) : `${formatRemedy(remedy)}. ${remedy.note}`;
   const isRejoin = 'lossy' in remedy && remedy.successor === undefined;
   const others = code === 4 ? [] : warnings.filter((one) => one !== urgent);
-  return addStandingAdvice(isRejoin ? warnOfRejoin(advice) : advice, others, file);
+  return addStandingAdvice(isRejoin ? warnOfRejoin(advice) : advice, others);
 }
-
-const formatRemedyFor = (remedy: Remedy, file: string | undefined): string =>
-  formatRemedy(file === undefined ? remedy : addressToPair(remedy, file));
 
 /** Appends the remedies that must not wait for `advice`. */
-export function addStandingAdvice(advice: string, warnings: readonly PairFinding[], file: string | undefined): string {
+export function addStandingAdvice(advice: string, warnings: readonly PairFinding[]): string {
   const remedies = warnings.flatMap(({ isAlwaysAdvised, todo = [] }) => (isAlwaysAdvised === true ? todo : []));
-  return [advice, ...remedies.map((one) => formatRemedyFor(one, file))].join('. Besides: ');
+  return [advice, ...remedies.map(formatRemedy)].join('. Besides: ');
 }
 
-/**
- * Returns the line `to do`, which has no remedy for a mere warning. About the roles it keeps the site's own sentence,
- * which scripts read.
- */
-export function selectSiteTodo(judgement: PairJudgement, { todo, evidence }: SiteView): string {
-  const { code, urgent } = judgement;
-  const isCovered = urgent?.isAboutRoles === true && todo !== 'nothing' && !isWaitOfOtherHost(urgent, evidence);
-  return code === 0 || isCovered ? todo : formatPairAdvice(judgement);
-}
-
-const isWaitOfOtherHost = ({ todo }: PairFinding, own: SiteView['evidence']): boolean =>
-  todo?.kind === 'wait' && own?.next?.remedy?.kind !== 'wait';
+/** Returns the advice while clients cannot write, or a takeover would fail. A mere warning does not count. */
+export const describeObstacle = (judgement: PairJudgement): string | undefined =>
+  judgement.code === 0 ? undefined : formatPairAdvice(judgement);
 
 /** Whether a test has left open if clients can write. */
 export const isInDoubt = ({ notWritable }: PairJudgement): boolean =>

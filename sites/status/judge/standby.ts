@@ -6,7 +6,7 @@ import { compareDefects, findUnfitStandbys } from '../../../status/judge/servers
 import { findPrimaryMember, listStandbyMembers, readValue } from '../../../status/judge/servers/members.ts';
 import { findCertificateExpiry } from '../../../status/judge/servers/own-server.ts';
 import { getRemedies } from '../../../status/judge/servers/remedies.ts';
-import { aboutRoles, describeBlindSpot, findIf, findOnHosts } from './finding.ts';
+import { aboutRoles, findIf, findOnHosts } from './finding.ts';
 import { isServing, isStreamFlowing, listStreamEnds, type Pair, type PairFinding } from './pair.ts';
 
 export function findTwoServing({ views }: Pair): readonly PairFinding[] {
@@ -15,7 +15,7 @@ export function findTwoServing({ views }: Pair): readonly PairFinding[] {
   return findIf(names.length > 1, {
     code: 'PRIMARIES_SEVERAL',
     says,
-    todo: act(`${says}: run cfha sites status again; if that stays so, stop PostgreSQL on one site`),
+    todo: act(`${says}: run cfha status again; if that stays so, stop PostgreSQL on one site`),
   });
 }
 
@@ -49,10 +49,9 @@ const areBothRunning = ({ views, standbys }: Pair): boolean =>
 export const findSilentSites = findOnHosts('views', ({ here, there, evidence }, pair) =>
   findIf(there.timeline === undefined, {
     code: 'OTHER_SITE_SILENT',
-    says:
-      evidence?.isOtherSilent === false
-        ? `PostgreSQL on ${there.host} runs, but fails the check of ${here.host}`
-        : `${here.host} gets no answer from PostgreSQL on ${there.host}`,
+    says: !evidence.isOtherSilent
+      ? `PostgreSQL on ${there.host} runs, but fails the check of ${here.host}`
+      : `${here.host} gets no answer from PostgreSQL on ${there.host}`,
     ...aboutRoles(pair),
     ...(areBothRunning(pair) && {
       todo: act(
@@ -86,11 +85,10 @@ export const findBrokenStreams = findOnHosts('views', (view, pair) => {
 /** A standby's own bound is the better one. */
 export const findExcessiveLoss = findOnHosts('views', (view, { primary, ofStandby }) => {
   const node = view === primary ? view.there.host : view.here.host;
-  const loss = view === primary && ofStandby !== undefined ? undefined : view.evidence?.excessiveLoss;
+  const loss = view === primary && ofStandby !== undefined ? undefined : view.evidence.excessiveLoss;
   return findIf(loss !== undefined, {
     code: 'LOSS_ABOVE_LIMIT',
     node,
-    isAboutRoles: true,
     says: `${node} would not take over: ${loss}`,
     todo: actIfLasting(`repair the link to ${node}, or reduce the writes on the primary`),
   });
@@ -100,13 +98,12 @@ export const findUnrecordedStreams = findOnHosts('standbys', ({ here: { host, se
   findIf(
     server === 'standby' &&
       lag !== undefined &&
-      evidence?.isEligible === false &&
+      !evidence.isEligible &&
       witnesses !== undefined &&
       witnesses.answer >= witnesses.needed,
     {
       code: 'CHANGE_UNDER_WAY',
       answer: 'not yet',
-      isAboutRoles: true,
       says: `${host} has not recorded yet that it follows the present primary`,
       todo: actIfLasting('journalctl -u cfha-global-watch', host),
     },
@@ -114,7 +111,7 @@ export const findUnrecordedStreams = findOnHosts('standbys', ({ here: { host, se
 );
 
 export const findSlowSiteReplays = findOnHosts('standbys', ({ here: { host }, evidence }, pair) => {
-  if (evidence?.isReplayPaused === true)
+  if (evidence.isReplayPaused === true)
     return findIf(true, {
       code: 'STANDBY_HINDERED',
       answer: 'unsure',
@@ -154,7 +151,7 @@ export function findEndingCertificates(pair: Pair): readonly PairFinding[] {
 }
 
 export function findMissingReports(pair: Pair): readonly PairFinding[] {
-  const unknown = { code: 'NOT_MEASURED', answer: 'unknown', isAboutRoles: true } as const;
+  const unknown = { code: 'NOT_MEASURED', answer: 'unknown' } as const;
   return [
     ...pair.silent.map(({ host, silent }) => ({
       ...unknown,
@@ -162,30 +159,16 @@ export function findMissingReports(pair: Pair): readonly PairFinding[] {
       says: `${host} reports no status (${silent})`,
       todo: act(`bring ${host} back, or repair this: ${silent}`),
     })),
-    ...pair.views
-      .filter(({ evidence, code }) => evidence === undefined && code !== 0)
-      .map(({ here, todo }) => ({
-        ...unknown,
-        ...aboutRoles(pair),
-        node: here.host,
-        says: `the older cfha of ${here.host} reports a problem: ${todo}`,
-      })),
     ...describeUnseenSite(pair).map((says) => ({ ...unknown, says, todo: undefined, isTolerated: true })),
   ];
 }
 
-function describeUnseenSite(pair: Pair): readonly string[] {
-  const {
-    leader,
-    ofPrimary,
-    ofStandby,
-    views: [view],
-    silent,
-  } = pair;
+function describeUnseenSite({ leader, ofPrimary, ofStandby, views, silent }: Pair): readonly string[] {
+  const view = views[0];
   if (leader === undefined || view === undefined || silent.length > 0) return [];
   const standby = view.here.site === leader.site ? view.there.host : view.here.host;
-  if (ofStandby === undefined) return [describeBlindSpot(pair, standby, 'its services, disks and software')];
-  return ofPrimary === undefined
-    ? [describeBlindSpot(pair, leader.name, `the software and the rules that ${standby} must match`)]
-    : [];
+  if (ofStandby === undefined) return [`only ${standby} sees its services, disks and software`];
+  if (ofPrimary === undefined)
+    return [`only ${leader.name} sees the software and the rules that ${standby} must match`];
+  return [];
 }

@@ -1,24 +1,23 @@
 // Whether the services and the voters would carry out a takeover. Pure.
 import { act, actIfLasting, type Remedy } from '../../../status/judge/finding.ts';
-import { configFile } from '../../config/site-name.ts';
 import { stateFolder } from '../../paths.ts';
-import { adviseWatchStart } from '../../rules/advice/hint.ts';
-import { findIf, findOnHosts } from './finding.ts';
-import { getSiteHostName, type Pair, type PairFinding } from './pair.ts';
+import { formatPairVerb } from '../../rules/advised-commands.ts';
+import { aboutRoles, findIf, findOnHosts } from './finding.ts';
+import { getSiteHostName, isServing, type Pair, type PairFinding } from './pair.ts';
+import { adviseSwitchover } from './remedies.ts';
 import type { SiteView } from './site-view.ts';
 
 export const findStoppedWatches = findOnHosts('views', ({ here: { host }, watch }) =>
   findIf(watch === 'stopped', {
     code: 'WATCH_STOPPED',
     says: `the failover service of ${host} does not run`,
-    todo: adviseWatchStart(host),
-    isAboutRoles: true,
+    todo: act('systemctl start cfha-global-watch', host),
   }),
 );
 
 /** The watch also makes no check while a command changes its site. */
 export const findStalledWatches = findOnHosts('views', ({ here: { host }, evidence }) =>
-  findIf(evidence?.isWatchStalled, {
+  findIf(evidence.isWatchStalled, {
     code: 'WATCH_STOPPED',
     says: `the failover service of ${host} completes no check`,
     todo: actIfLasting('systemctl restart cfha-global-watch', host),
@@ -26,48 +25,41 @@ export const findStalledWatches = findOnHosts('views', ({ here: { host }, eviden
 );
 
 export const findUnusableGates = findOnHosts('views', ({ here: { host }, guard, evidence }) => [
-  ...findIf(evidence?.gateFailure !== undefined, {
+  ...findIf(evidence.gateFailure !== undefined, {
     code: 'GATE_UNUSABLE',
-    says: `nft cannot change the packet filter of ${host}: ${evidence?.gateFailure}`,
+    says: `nft cannot change the packet filter of ${host}: ${evidence.gateFailure}`,
     todo: act('install nftables again, or repair what that error names', host),
   }),
   ...findIf(guard === 'stopped', {
     code: 'GATE_UNUSABLE',
     says: `the service cfha-global-guard does not work on ${host}`,
     todo: actIfLasting('cfha sites install', host),
-    isAboutRoles: true,
   }),
 ]);
 
-/** On a node of a region, the command without a file means that region. */
-const formatResumeCommand = ({ region }: SiteView['here']): string =>
-  region === undefined ? 'cfha resume' : `cfha resume ${configFile}`;
-
 export const findPausedSites = findOnHosts('views', (view, { standbys }) => {
-  const {
-    here: { host },
-    evidence,
-  } = view;
+  const { here, evidence } = view;
+  const { host } = here;
   return [
-    ...findIf(evidence?.isPaused, {
+    ...findIf(evidence.isPaused, {
       code: 'SITE_PAUSED',
       says: `${host} is paused`,
-      todo: act(formatResumeCommand(view.here), host),
+      todo: act(formatPairVerb('resume', { isRegion: here.region !== undefined }), host),
     }),
-    ...findIf(standbys.includes(view) && evidence?.isRegionPaused, {
+    ...findIf(standbys.includes(view) && evidence.isRegionPaused, {
       code: 'SITE_PAUSED',
       says: `the region ${getSiteHostName(view)} is paused`,
       todo: act('cfha resume', host),
-      isAboutRoles: true,
     }),
   ];
 });
 
 /** The administrator has chosen the direction, so it does not change the exit code. */
-export function findManualTakeover({ views, leader, standbys }: Pair): readonly PairFinding[] {
-  const [view] = [...standbys, ...views];
+export function findManualTakeover(pair: Pair): readonly PairFinding[] {
+  const { views, leader, standbys } = pair;
+  const view = standbys[0] ?? views[0];
   if (leader === undefined || view === undefined) return [];
-  const { successors = ['second'] } = { ...view.evidence };
+  const { successors } = view.evidence;
   const standby = view.here.site === leader.site ? view.there.host : view.here.host;
   return [
     ...findIf(leader.site === 'second' && !successors.includes('first'), {
@@ -75,19 +67,19 @@ export function findManualTakeover({ views, leader, standbys }: Pair): readonly 
       node: leader.name,
       isTolerated: true,
       says: `the second site is the primary, and ${standby} is never promoted automatically`,
-      todo: act('cfha sites switchover', standby),
+      todo: adviseSwitchover(pair, standby),
     }),
     ...findIf(successors.length === 0, {
       code: 'PROMOTION_BLOCKED',
       node: standby,
       isTolerated: true,
       todo: undefined,
-      says: `with failover.automatic: false, ${standby} takes over only after cfha sites confirm-off`,
+      says: `with failover.automatic: false, ${standby} takes over only after cfha confirm-off`,
     }),
   ];
 }
 
-const listFailingVoters = ({ evidence }: SiteView): readonly string[] => evidence?.voters?.failing ?? [];
+const listFailingVoters = ({ evidence }: SiteView): readonly string[] => evidence.voters?.failing ?? [];
 const adviseVoterDisk = (host: string): Remedy => act(`free space in ${stateFolder}, or repair its file system`, host);
 
 const nameSilentWitnesses = (addresses: readonly string[]): string =>
@@ -97,7 +89,7 @@ const nameSilentWitnesses = (addresses: readonly string[]): string =>
 function adviseOnWitnesses({ here, witnesses, evidence }: SiteView, { views }: Pair): Remedy {
   const { silent = ['the witnesses'], answer, of = 0 } = { ...witnesses };
   const stopped = silent.filter((address) => views.every((one) => one.witnesses?.silent?.includes(address) !== false));
-  const isCutOff = answer === 0 && of > 1 && evidence?.isOtherSilent === true;
+  const isCutOff = answer === 0 && of > 1 && evidence.isOtherSilent;
   return stopped.length === 0 || isCutOff
     ? act(`repair the network from ${here.host} to witnesses.port of ${silent.join(', ')}`)
     : act(
@@ -107,46 +99,42 @@ function adviseOnWitnesses({ here, witnesses, evidence }: SiteView, { views }: P
 }
 
 export const findTooFewVoters = findOnHosts('views', (view, pair) => {
-  const {
-    here: { host },
-    witnesses,
-    lease,
-    evidence,
-  } = view;
+  const { here, witnesses, lease, evidence } = view;
+  const { host } = here;
   if (witnesses === undefined) return [];
   const { answer, needed } = witnesses;
-  const found = { code: 'VOTERS_TOO_FEW', isAboutRoles: true } as const;
+  const code = 'VOTERS_TOO_FEW';
   if (lease?.ownVoter === false)
     return findIf(true, {
-      ...found,
+      code,
       says: `${host} cannot take over: its own voter does not answer`,
       todo: act('systemctl restart cfha-global-keeper', host),
     });
   if (answer < needed)
     return findIf(true, {
-      ...found,
+      code,
       says: `a takeover needs ${needed} witnesses, and ${host} reaches ${answer}`,
       todo: adviseOnWitnesses(view, pair),
     });
   const failing = listFailingVoters(view);
   return failing.flatMap((address) =>
-    findIf(address === evidence?.address || answer - failing.length < needed, {
-      code: found.code,
+    findIf(address === evidence.address || answer - failing.length < needed, {
+      code,
       says: `a takeover needs the voter on ${address}, which cannot record a vote`,
       todo: adviseVoterDisk(address),
     }),
   );
 });
 
-export const doubtOlderVoters = findOnHosts('standbys', (view) => {
+export const doubtUntestedVoters = findOnHosts('standbys', (view) => {
   const { answer = 0, needed = 0 } = { ...view.witnesses };
-  const untested = view.evidence?.voters?.untested ?? [];
+  const untested = view.evidence.voters?.untested ?? [];
   return findIf(untested.length > 0 && answer - listFailingVoters(view).length - untested.length < needed, {
     code: 'NOT_MEASURED',
     answer: 'unknown',
     isTolerated: true,
     says: `the voters on ${untested.join(', ')} answer, but do not tell whether they can record a vote`,
-    todo: actIfLasting(`upgrade cfha on ${untested.join(', ')}`),
+    todo: actIfLasting('systemctl restart cfha-global-keeper', untested[0]),
   });
 });
 
@@ -166,4 +154,14 @@ export const findWeakVoters = findOnHosts('views', (view, pair) => {
       }),
     ),
   ];
+});
+
+/** The gate is still open only for the rest of the lease. */
+export const findEndingLease = findOnHosts('views', (view, pair) => {
+  const remedy = view.evidence.advice?.remedy;
+  return findIf(isServing(view) && remedy?.kind === 'command' && remedy.verb !== 'rejoin', {
+    code: 'GATE_CLOSED',
+    says: `${view.here.host} will block its clients, because the voters do not renew its lease`,
+    ...aboutRoles(pair),
+  });
 });

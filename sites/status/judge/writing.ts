@@ -2,13 +2,13 @@
 import { act, actIfLasting } from '../../../status/judge/finding.ts';
 import { doubtWriting, findCommitProblem } from '../../../status/judge/servers/commit.ts';
 import { findWraparoundRemedy } from '../../../status/judge/servers/exhaustion.ts';
-import { aboutRoles, describeBlindSpot, findIf, findOnHosts } from './finding.ts';
+import { aboutRoles, findIf, findOnHosts } from './finding.ts';
 import { getSiteHostName, holdsOtherLease, isServing, type Pair, type PairFinding } from './pair.ts';
 import type { SiteView } from './site-view.ts';
 import { formatAction } from '../../../meta/status/codes.ts';
 
 export function findStorageFault({ here: { host: node }, evidence }: SiteView): readonly PairFinding[] {
-  const { state, seconds = 0, detail = '' } = evidence?.storage ?? {};
+  const { state, seconds = 0, detail = '' } = evidence.storage ?? {};
   const found = { code: 'STORAGE_STALLED', node, todo: act(formatAction('STORAGE_STALLED', node)) } as const;
   return [
     ...findIf(state === 'stalled', {
@@ -27,7 +27,7 @@ export function findStorageFault({ here: { host: node }, evidence }: SiteView): 
  * Without that test, a primary whose storage hangs would keep its lease. In a region, the watcher tests the storage.
  */
 export function doubtUntestedStorage({ here, watch, evidence }: SiteView): readonly PairFinding[] {
-  const isExpected = watch === 'runs' && here.region === undefined && evidence !== undefined;
+  const isExpected = watch === 'runs' && here.region === undefined;
   return findIf(isExpected && evidence.storage === undefined, {
     code: 'NOT_MEASURED',
     answer: 'unknown',
@@ -94,7 +94,7 @@ const describeMissingLease = ({ views }: Pair): string =>
 export function findShutPrimary(pair: Pair): readonly PairFinding[] {
   const { primary, leader, standbys } = pair;
   if (leader === undefined) return [];
-  const isShut = primary ? !isServing(primary) : standbys.some(({ evidence }) => evidence?.isOtherShut === true);
+  const isShut = primary ? !isServing(primary) : standbys.some(({ evidence }) => evidence.isOtherShut === true);
   const cause = describeMissingLease(pair);
   const unseen = standbys.length === 0 ? findUnseenHost(pair) : undefined;
   const successor = unseen === undefined ? '' : `; ${unseen.host} does not answer, and may have taken over`;
@@ -125,19 +125,17 @@ export const doubtPort = findOnHosts('views', ({ here: { host, gate }, outside }
     code: 'PORT_UNREACHABLE',
     answer: 'unknown',
     isTolerated: true,
-    isAboutRoles: true,
     says: `the packet filter of ${host} admits clients, but no witness reaches the port`,
     todo: act(`check the other firewalls of ${host}`),
   }),
 );
 
-export function doubtUnseenPrimary(pair: Pair): readonly PairFinding[] {
-  const { leader, ofPrimary, commit } = pair;
+export function doubtUnseenPrimary({ leader, ofPrimary, commit }: Pair): readonly PairFinding[] {
   if (leader === undefined || ofPrimary !== undefined) return [];
   const known = `${leader.name} ${commit?.outcome === 'committed' ? 'commits' : 'is the primary'}`;
   return [
     {
-      ...doubtWriting(`${known}, but ${describeBlindSpot(pair, leader.name, 'its disks and logins')}`, undefined),
+      ...doubtWriting(`${known}, but only ${leader.name} sees its disks and logins`, undefined),
       isTolerated: true,
     },
   ];

@@ -81,5 +81,5 @@ export function findStandbySiteObjection({ siteRole }: View): FailoverObjection 
     siteRole === 'following'
       ? 'follows the other site of its pair as a standby'
       : 'waits for the Pacemaker ticket that makes it the primary site';
-  return { says: `this region ${state}, so Pacemaker promotes no node`, todo: 'cfha sites status' };
+  return { says: `this region ${state}, so Pacemaker promotes no node`, todo: 'cfha status /etc/cfha/global.yaml' };
 }

@@ -45,8 +45,15 @@ export function findFailedScans({ nodes }: View): readonly Warning[] {
   });
 }
 
-/** `isOfPair`: every job runs on the primary, whichever host has run it last. */
-export type JobRecords = { readonly nodes: readonly NodeAttributes[]; readonly isOfPair?: boolean };
+/**
+ * `isOfPair`: every job runs on the primary, whichever host has run it last. `fileArgument`: what follows an advised
+ * command on the administrator's host.
+ */
+export type JobRecords = {
+  readonly nodes: readonly NodeAttributes[];
+  readonly isOfPair?: boolean;
+  readonly fileArgument?: string;
+};
 
 const backupJobs = [
   { job: 'backup', code: 'BACKUP_OLD', noun: 'backup', maxAge: maxJobAgeSeconds.backup, command: 'cfha backup take' },
@@ -74,12 +81,12 @@ const isBackupTimerOlderThan = (nodes: JobRecords['nodes'], maxAge: number, now:
   now.getTime() / 1000 - (findBackupTimerInstallTime(nodes) ?? Infinity) > maxAge;
 
 /** Until the first backup nothing can be restored, however new the region is. */
-function findMissingFirstBackup(nodes: JobRecords['nodes'], job: string): Warning | [] {
+function findMissingFirstBackup(nodes: JobRecords['nodes'], job: string, fileArgument: string): Warning | [] {
   return job === 'backup' && findBackupTimerInstallTime(nodes) !== undefined
     ? {
         code: 'BACKUP_OLD',
         says: 'no backup has finished yet, so nothing can be restored',
-        todo: act('cfha backup take'),
+        todo: act(`cfha backup take${fileArgument}`),
       }
     : [];
 }
@@ -91,7 +98,10 @@ function findMissingFirstBackup(nodes: JobRecords['nodes'], job: string): Warnin
 const formatNodeOption = (job: string, node: string): string => (job === 'backup' ? '' : ` --on ${node}`);
 
 /** Returns a warning for each backup job (backup, checksum check, trial restore) that has failed or is overdue. */
-export function findBackupWarnings({ nodes, isOfPair = false }: JobRecords, now: Date): readonly Warning[] {
+export function findBackupWarnings(
+  { nodes, isOfPair = false, fileArgument = '' }: JobRecords,
+  now: Date,
+): readonly Warning[] {
   return backupJobs.flatMap(({ job, code, noun, maxAge, command }): Warning | [] => {
     const result = findNewestJobResult(nodes, job, now.getTime());
     if (result === undefined)
@@ -99,12 +109,12 @@ export function findBackupWarnings({ nodes, isOfPair = false }: JobRecords, now:
         ? {
             code,
             says: `no ${noun} has finished yet`,
-            todo: act(`journalctl -u cfha-backup on each node, then ${command}`),
+            todo: act(`journalctl -u cfha-backup on each node, then ${command}${fileArgument}`),
           }
-        : findMissingFirstBackup(nodes, job);
+        : findMissingFirstBackup(nodes, job, fileArgument);
     const { node, problem, succeededAt } = result;
     const todo = act(
-      `journalctl -u cfha-backup on ${node}, then ${command}${isOfPair ? '' : formatNodeOption(job, node)}`,
+      `journalctl -u cfha-backup on ${node}, then ${command}${fileArgument}${isOfPair ? '' : formatNodeOption(job, node)}`,
     );
     if (problem !== undefined) return { code, node, says: `the last ${noun} has failed: ${cleanLine(problem)}`, todo };
     const age = succeededAt === 0 ? 'has a time in the future' : `is too old (${formatLocalTime(succeededAt * 1000)})`;

@@ -153,7 +153,7 @@ function findSeveralPrimaries([first, second]: readonly NodeStatus[]): readonly 
 }
 
 function findServerProblem({ node, server, region, cluster_problem: cluster }: NodeStatus): readonly ReportedProblem[] {
-  const todo = region === null && cluster === null ? `cfha sites status, on ${node}` : `cfha explain --on ${node}`;
+  const todo = region === null && cluster === null ? `cfha status, on ${node}` : `cfha explain --on ${node}`;
   if (server.failure !== null)
     return [{ code: 'SERVER_SILENT', node, says: `the server on ${node} does not answer (${server.failure})`, todo }];
   if (server.role !== 'standby' || server.lag_bytes !== null) return [];
@@ -188,7 +188,7 @@ function buildStatusWithoutCluster(answers: readonly NodeStatus[], writer: NodeS
   const lags = answers.flatMap(({ server }) => server.lag_bytes ?? []);
   const todo = answers.some((one) => one.cluster_problem !== null)
     ? 'cfha status, on a node: it tells whether the cluster was stopped on purpose'
-    : 'cfha sites status, on a site';
+    : 'cfha status, on a site';
   const code = writer === undefined ? 'PRIMARY_MISSING' : 'STANDBY_DISCONNECTED';
   const says = writer === undefined ? 'no server accepts writes' : 'no standby streams';
   return {

@@ -9,7 +9,7 @@ export type Machines = Readonly<{ nodes: readonly string[]; off: readonly string
 export const filePattern = /(REGION|SITES)\.yaml/;
 
 /** No site is lost for good, a drill repairs nothing, and a loss must stay until story.ts has counted it. */
-const needless = /^if .*, run cfha sites failover|^if \S+ is lost|^prove the fencing|cfha confirm-loss/i;
+const needless = /^if .*, run cfha failover|^if \S+ is lost|^prove the fencing|cfha confirm-loss/i;
 
 const commandPattern =
   /(?<![\w/-])(?:cfha|pcs|pkill|systemctl|crm_\w+|stonith_admin|(select|alter)) .*?(?=[,:] | \(| on db\d| or | shows |$)/;

@@ -219,7 +219,7 @@ listen by_http
 }
 
 export type Status = Readonly<{
-  here: { server: string; gate: string; epoch: number };
+  here: { host: string; server: string; gate: string; epoch: number; region?: { role?: string } };
   there: { server: string };
   writable: string;
   todo: string;
@@ -228,7 +228,7 @@ export type Status = Readonly<{
   code: number;
 }>;
 
-/** What a site says of the pair; undefined if it cannot be asked. */
+/** The report that a site sends to other hosts; undefined if it cannot be asked. */
 export async function statusOf(pair: Pair, node: string): Promise<Status | undefined> {
   if (!pair.testbed.isOn(node)) return undefined;
   const argv = ['env', 'CFHA_OWN_STATUS=1', 'cfha', 'global', 'status', '--json'];

@@ -3,13 +3,18 @@ import { sleep } from '../testbed/processes.ts';
 import { expect, staysWhile, untilFits, waitUntil } from '../waiting.ts';
 import { statusOf, untilServing, untilStandby, type Pair, type SiteNode } from './pair.ts';
 
+/** Runs a command of `cfha sites` by the name that every release knows. */
 export async function cfha(pair: Pair, node: SiteNode, ...args: readonly string[]): Promise<string> {
   return pair.sh(node, `cfha global ${args.join(' ')} 2>&1`, { timeoutMs: 180_000 });
 }
 
+/** Runs a command that a pair shares with a region, without a file. */
+export const operate = (pair: Pair, node: SiteNode, line: string): Promise<string> =>
+  pair.sh(node, `cfha ${line} 2>&1`, { timeoutMs: 180_000 });
+
 /** Returns the status. The mirror of these pairs is filled only on demand, so they may have a warning, and exit with 3. */
 export async function untilProtected(pair: Pair, node: string): Promise<string> {
-  const readStatus = () => pair.on(node, ['cfha', 'sites', 'status', '--both']);
+  const readStatus = () => pair.on(node, ['cfha', 'status']);
   const isProtected = ({ code, stdout }: Awaited<ReturnType<typeof readStatus>>) =>
     code === 0 || /^Writable: +yes[^]*^Failover works: +yes/m.test(stdout);
   return (await untilFits(`${node} reports that a failover works`, readStatus, isProtected)).stdout;
@@ -17,9 +22,8 @@ export async function untilProtected(pair: Pair, node: string): Promise<string> 
 
 /** The first site becomes a standby, and then the primary again. */
 export async function failBack(pair: Pair): Promise<void> {
-  // The site may run an earlier release, which lacks the option.
-  const consent = (await cfha(pair, 'db1', 'rejoin --help')).includes('--accept-loss') ? '--accept-loss' : '';
-  pair.say(await cfha(pair, 'db1', 'rejoin', consent, '--yes'));
+  // The site may run the last release, so these functions call its end of the relay.
+  pair.say(await cfha(pair, 'db1', 'rejoin --accept-loss --yes'));
   await untilStandby(pair, 'db1');
   await backToFirst(pair);
 }

@@ -21,10 +21,10 @@ export async function findUnplayed(commands: readonly string[], work: () => Prom
 
 /**
  * Returns true if a command line runs a command such as `update --back`, and not only its plan, unless that is asked
- * for.
+ * for. `pair rejoin` stands for `cfha rejoin` in a case of a pair.
  */
 export function runsCommand(line: string, command: string): boolean {
-  const [name = '', ...options] = command.split(/ (?=--)/);
+  const [name = '', ...options] = command.replace(/^pair /, '').split(/ (?=--)/);
   const calls = [...line.matchAll(new RegExp(`(?<![\\w-])cfha ${name}(?![\\w-])([^;&|\\n]*)`, 'g'))];
   return calls
     .map(([, rest = '']) => rest.split(/[ =]/))

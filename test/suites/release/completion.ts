@@ -8,7 +8,7 @@ import { defineCase, runProgram, unless, type Workshop } from './workshop.ts';
 const keystrokes = [
   ['swi\t--ca\t', 'switchover --cancel'],
   ['wal pr\t', 'wal prune'],
-  ['sites stat\t--con\t', 'sites status --config'],
+  ['sites inst\t--con\t', 'sites install --config'],
   ['backup take --fu\t', 'backup take --full'],
   ['lb kee\tre\t', 'lb keepalived region.yaml'],
   ['bootstrap --pl\tre\t', 'bootstrap --plan region.yaml'],

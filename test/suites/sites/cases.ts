@@ -10,7 +10,7 @@ import {
 } from '../../harness/sites/pair.ts';
 import {
   backToFirst,
-  cfha,
+  operate,
   failBack,
   freeze,
   servesWhileCut,
@@ -117,7 +117,7 @@ export const cases: readonly Case[] = [
       const log = await pair.sh('db2', 'cat /var/log/cfha-global.log');
       expect(log.includes('ERROR: The local database was promoted outside cfha'), 'the log says why it stopped');
       await staysWhile('the first site continues to serve', serves(pair, 'db1'), () => sleep(8000));
-      pair.say(await cfha(pair, 'db2', 'rejoin --accept-loss --yes'));
+      pair.say(await operate(pair, 'db2', 'rejoin db2 --accept-loss --yes'));
       await untilStandby(pair, 'db2');
     },
   },
@@ -186,12 +186,12 @@ export const cases: readonly Case[] = [
     play: async (pair) => {
       await stopServer(pair, 'db1');
       await untilServing(pair, 'db2');
-      pair.say(await cfha(pair, 'db1', 'rejoin --accept-loss --yes'));
+      pair.say(await operate(pair, 'db1', 'rejoin db1 --accept-loss --yes'));
       await untilStandby(pair, 'db1');
       await pair.testbed.power('off', 'db2');
       await waitUntil(
         'the first site names the remedy',
-        async () => (await statusOf(pair, 'db1'))?.todo.includes('cfha sites failover, on db1') === true,
+        async () => (await statusOf(pair, 'db1'))?.todo.includes('cfha failover --to db1, on db1') === true,
         30,
       );
       await staysWhile(
@@ -199,12 +199,12 @@ export const cases: readonly Case[] = [
         async () => (await statusOf(pair, 'db1'))?.here.server === 'standby',
         () => sleep(8000),
       );
-      pair.say(await cfha(pair, 'db1', 'failover --yes'));
+      pair.say(await operate(pair, 'db1', 'failover --to db1 --yes'));
       await untilServing(pair, 'db1');
       await pair.testbed.power('on', 'db2');
       await untilBootCheckRefuses(pair, 'db2');
       await serverStopped(pair, 'db2');
-      pair.say(await cfha(pair, 'db2', 'rejoin --accept-loss --yes'));
+      pair.say(await operate(pair, 'db2', 'rejoin db2 --accept-loss --yes'));
       await untilStandby(pair, 'db2');
     },
   },
@@ -224,7 +224,7 @@ export const cases: readonly Case[] = [
       },
     },
     play: async (pair) => {
-      pair.say(await cfha(pair, 'db2', 'switchover --yes'));
+      pair.say(await operate(pair, 'db2', 'switchover --yes'));
       await untilServing(pair, 'db2');
       await staysWhile('its lease is renewed in time', serves(pair, 'db2'), () => sleep(40_000));
       await untilStandby(pair, 'db1');

@@ -1,7 +1,7 @@
 // A pair whose sites admit each other only with TLS.
 import { home } from '../../harness/sites/mirror.ts';
 import { data, put, sites, statusOf, untilStandby, type Pair } from '../../harness/sites/pair.ts';
-import { cfha, thereAndBack } from '../../harness/sites/tell.ts';
+import { cfha, operate, thereAndBack } from '../../harness/sites/tell.ts';
 import { addressOf } from '../../harness/testbed/layout.ts';
 import { expect, waitUntil } from '../../harness/waiting.ts';
 import { editConfig, readConfig, restoreConfig } from './bootstrap/built-pair.ts';
@@ -57,7 +57,7 @@ export const encrypted: Case = {
   manualSteps: 'rejoin, switchover twice',
   play: async (pair) => {
     await demandTls(pair);
-    pair.say(await cfha(pair, 'db2', 'rejoin --clone --accept-loss --yes'));
+    pair.say(await operate(pair, 'db2', 'rejoin db2 --clone --accept-loss --yes'));
     await untilStandby(pair, 'db2');
     await thereAndBack(pair);
     const conninfo = await pair.sh(

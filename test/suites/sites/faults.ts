@@ -6,6 +6,7 @@ import { data, sites, statusOf, untilServing, untilStandby, type Pair } from '..
 import {
   backToFirst,
   cfha,
+  operate,
   failBack,
   servesWhileCut,
   isRefused,
@@ -60,13 +61,13 @@ export const faults: readonly Case[] = [
       await refused('db2', 'pgsql-standby-initialize', 'The local database is still running.');
       await isRefused(pair, {
         node: 'db1',
-        call: 'cfha global rejoin --accept-loss --yes',
+        call: 'cfha rejoin db1 --accept-loss --yes',
         code: 2,
         says: 'db2 is a standby, so there is no primary to follow',
       });
       await isRefused(pair, {
         node: 'db1',
-        call: 'cfha global switchover --yes',
+        call: 'cfha switchover --to db1 --yes',
         code: 2,
         says: 'db1 is the primary already',
       });
@@ -151,7 +152,7 @@ export const faults: readonly Case[] = [
       const going = () =>
         isRefused(pair, {
           node: 'db2',
-          call: 'cfha global switchover --yes',
+          call: 'cfha switchover --yes',
           code: 2,
           says: 'db1: cfha sites hand-over: ssh: connect to host',
         });
@@ -198,7 +199,7 @@ export const faults: readonly Case[] = [
       const waits = async () =>
         (await pair.sh('db2', 'tail -1 /var/log/cfha-global.log')).includes('of an unknown time');
       await waitUntil('the second site waits, because it cannot know its loss', waits, 180);
-      pair.say(await cfha(pair, 'db2', 'failover --accept-loss --yes'));
+      pair.say(await operate(pair, 'db2', 'failover --to db2 --accept-loss all --yes'));
       await untilServing(pair, 'db2');
       await pair.testbed.power('on', 'db1');
       const said = () => pair.sh('db1', 'cat /var/log/pgsql-primary-check-start.log');
@@ -241,7 +242,7 @@ export const faults: readonly Case[] = [
       const behind = (await kept())?.bytes ?? '0';
       expect(Number(behind) > 300_000_000, `${behind} bytes are kept`);
       expect((await sql(`select count(*) from pg_ls_waldir() where name = '${fork}'`)) === '1', `${fork} is kept`);
-      const said = await cfha(pair, 'db1', 'rejoin --accept-loss --yes');
+      const said = await operate(pair, 'db1', 'rejoin db1 --accept-loss --yes');
       pair.say(said);
       expect(said.includes('Rewinding to') && !said.includes('Taking a base backup'), 'it is rewound, not copied');
       await untilStandby(pair, 'db1');
@@ -364,7 +365,7 @@ export const large: Case = {
 
 async function failBackTimed(pair: Pair, began: number): Promise<void> {
   const after = (): string => `${((performance.now() - began) / 1000).toFixed(1)} s`;
-  pair.say(await pair.sh('db1', 'cfha global rejoin --accept-loss --yes 2>&1', { timeoutMs: 600_000 }));
+  pair.say(await pair.sh('db1', 'cfha rejoin db1 --accept-loss --yes 2>&1', { timeoutMs: 600_000 }));
   pair.say(`   rejoined after ${after()}`);
   await backToFirst(pair);
   pair.say(`   back after ${after()}`);

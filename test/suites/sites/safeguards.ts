@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { data, gtm, statusOf, untilServing, untilStandby, type Pair } from '../../harness/sites/pair.ts';
 import {
   cfha,
+  operate,
   cutLine,
   failBack,
   isRefused,
@@ -87,16 +88,16 @@ const staleStandby: Case = {
     await pair.sh('db2', `: >${log}`);
     await stopServer(pair, 'db1');
     await untilSucceeds(pair, 'db2', `grep 'Not promoting myself: a promotion may lose' ${log}`);
-    await isRefused(pair, { node: 'db2', call: 'cfha sites failover --yes', code: 2, says: 'failover.max_loss' });
-    pair.say(await cfha(pair, 'db2', 'failover --accept-loss --yes'));
-    await untilSucceeds(pair, 'db2', "cfha sites status | grep 'possible loss: the commits of up to .* at least'");
+    await isRefused(pair, { node: 'db2', call: 'cfha failover --to db2 --yes', code: 2, says: 'failover.max_loss' });
+    pair.say(await operate(pair, 'db2', 'failover --to db2 --accept-loss all --yes'));
+    await untilSucceeds(pair, 'db2', "cfha status --verbose | grep 'possible loss: the commits of up to .* at least'");
     expect((await statusOf(pair, 'db1'))?.todo.includes('sites-loss.md') === true, 'the advice hides the loss');
     expect((await dumpAsInManual(pair)).includes('only on db1'), 'the dump lacks the row');
     await ask(pair, 'db2', role('infinity'));
     await failBack(pair);
-    await untilSucceeds(pair, 'db1', "cfha sites status | grep '^Discarded: .*commit.*cfha-kept'");
+    await untilSucceeds(pair, 'db1', "cfha status | grep '^Discarded: .*commit.*cfha-kept'");
     await untilSucceeds(pair, 'db1', "cfha history | grep 'Lost: .*discarded .*cfha-kept'");
-    await untilSucceeds(pair, 'db1', 'cfha confirm-loss --yes && ! cfha sites status | grep ^Discarded:');
+    await untilSucceeds(pair, 'db1', 'cfha confirm-loss --yes && ! cfha status | grep ^Discarded:');
   },
 };
 
@@ -111,7 +112,7 @@ const fullPrimary: Case = {
     await ask(pair, 'db1', 'alter role cloudforms nosuperuser connection limit 0');
     await untilSucceeds(pair, 'db2', `grep 'too many connections.*not promoting myself' ${log}`);
     for (let check = 0; check < 3; check++) await cfha(pair, 'db2', 'check-promote');
-    const call = 'cfha sites failover --accept-loss --yes';
+    const call = 'cfha failover --to db2 --accept-loss all --yes';
     await isRefused(pair, { node: 'db2', call, code: 2, says: 'may be committing' });
     await ask(pair, 'db1', `alter role cloudforms ${wasSuperuser === 't' ? 'superuser' : ''} connection limit -1`);
     await untilStandby(pair, 'db2');
@@ -148,17 +149,13 @@ const lastSurvivor: Case = {
     await stopServer(pair, 'db1');
     await untilServing(pair, 'db2');
     await pair.testbed.power('off', 'db2');
-    await untilSucceeds(
-      pair,
-      'db1',
-      "cfha sites status | grep '^To do: .*taken over in epoch .*--accept-loss, on db1'",
-    );
-    await isRefused(pair, { node: 'db1', call: 'cfha sites failover --yes', code: 2, says: 'db2 has taken over' });
-    pair.say(await cfha(pair, 'db1', 'failover --accept-loss --yes'));
+    await untilSucceeds(pair, 'db1', "cfha status | grep '^To do: .*taken over in epoch .*--accept-loss all, on db1'");
+    await isRefused(pair, { node: 'db1', call: 'cfha failover --to db1 --yes', code: 2, says: 'db2 has taken over' });
+    pair.say(await operate(pair, 'db1', 'failover --to db1 --accept-loss all --yes'));
     await untilServing(pair, 'db1');
     await pair.testbed.power('on', 'db2');
     await untilBootCheckRefuses(pair, 'db2');
-    pair.say(await cfha(pair, 'db2', 'rejoin --accept-loss --yes'));
+    pair.say(await operate(pair, 'db2', 'rejoin db2 --accept-loss --yes'));
     await untilStandby(pair, 'db2');
   },
 };

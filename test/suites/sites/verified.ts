@@ -1,4 +1,4 @@
-// cfha global verify, on the traffic manager's host: every drill on the pair, and one that is interrupted.
+// cfha verify, on the traffic manager's host: every drill on the pair, and one that is interrupted.
 import { parseFindings, type JsonReport } from '../../harness/region/verify.ts';
 import { pairDrills } from '../../../verify/sites/drills.ts';
 import { usesFenceDevice } from '../../../verify/sites/site-loss-drills.ts';
@@ -30,7 +30,7 @@ export async function copyConfig(pair: Pair, node: string = gtm): Promise<string
 async function verified(pair: Pair, more: string): Promise<Report> {
   const { code, stdout, stderr } = await pair.on(
     gtm,
-    ['sh', '-c', `cd /root; cfha global verify --config ${await copyConfig(pair)} --json ${more}`],
+    ['sh', '-c', `cd /root; cfha verify ${await copyConfig(pair)} --json ${more}`],
     { timeoutMs: 1_500_000 },
   );
   pair.say(stderr.trim());
@@ -58,7 +58,7 @@ export async function nothingLeft(pair: Pair): Promise<void> {
 
 export const verifications: readonly Case[] = [
   {
-    name: 'cfha global verify --static says that all is as it must be',
+    name: 'cfha verify --static says that all is as it must be',
     level: 'full',
     gap: 10,
     lossless: true,
@@ -70,7 +70,7 @@ export const verifications: readonly Case[] = [
     },
   },
   {
-    name: 'cfha global verify plays every drill, and all is as it was',
+    name: 'cfha verify plays every drill, and all is as it was',
     level: 'full',
     lossless: false,
     manualSteps: 'done by verify',
@@ -88,18 +88,16 @@ export const verifications: readonly Case[] = [
     },
   },
   {
-    name: 'cfha global verify is interrupted while the line is cut: it is mended',
+    name: 'cfha verify is interrupted while the line is cut: it is mended',
     level: 'full',
     gap: 10,
     lossless: true,
     manualSteps: '',
     play: async (pair) => {
       await untilStandby(pair, 'db2');
-      const child = pair.testbed.start(
-        gtm,
-        ['cfha', 'global', 'verify', '--config', await copyConfig(pair), '--yes', '--only', 'line'],
-        { stdio: ['ignore', 'ignore', 'pipe'] },
-      );
+      const child = pair.testbed.start(gtm, ['cfha', 'verify', await copyConfig(pair), '--yes', '--only', 'line'], {
+        stdio: ['ignore', 'ignore', 'pipe'],
+      });
       const ended = new Promise<number | null>((resolve) => child.once('close', resolve));
       let text = '';
       child.stderr?.setEncoding('utf8').on('data', (more: string) => (text += more));

@@ -2,6 +2,7 @@
 import { gtm, put, statusOf, untilServing, untilStandby, type Pair, type SiteNode } from '../../harness/sites/pair.ts';
 import {
   cfha,
+  operate,
   cutLine,
   failBack,
   freeze,
@@ -70,7 +71,7 @@ const oneFile: Case = {
     // Each new epoch now needs the votes of both.
     await pair.sh(gtm, `systemctl stop ${voterUnit}`);
     await thereAndBack(pair);
-    const status = (await pair.on('db1', ['cfha', 'sites', 'status'])).stdout;
+    const status = (await pair.on('db1', ['cfha', 'status', '--verbose'])).stdout;
     expect(status.includes('2 of 2 witnesses reach'), `the witnesses test the port: ${status}`);
     await pair.sh(gtm, `systemctl start ${voterUnit}`);
     await pair.sh('db5', 'rm /etc/cfha/global.yaml /etc/cfha/witness.secret');
@@ -78,12 +79,12 @@ const oneFile: Case = {
 };
 
 const refuseConfirmation = (pair: Pair, says: string, host = 'db1') =>
-  isRefused(pair, { node: 'db2', call: `cfha sites confirm-off ${host} --yes`, code: 2, says });
+  isRefused(pair, { node: 'db2', call: `cfha confirm-off ${host} --yes`, code: 2, says });
 
 async function confirmOff(pair: Pair, node: SiteNode, other: SiteNode): Promise<void> {
   const readEpoch = async () => (await statusOf(pair, node))?.here.epoch ?? NaN;
   const before = await readEpoch();
-  pair.say(await cfha(pair, node, `confirm-off ${other} --yes`));
+  pair.say(await operate(pair, node, `confirm-off ${other} --yes`));
   await untilServing(pair, node);
   expect((await readEpoch()) > before, 'the epoch is raised');
 }
@@ -98,7 +99,7 @@ const withWitnesses: Case = {
     await staysWhile('db1 serves', serves(pair, 'db1'), () => refuseConfirmation(pair, 'db1 holds the lease'));
     await mendLine(pair, 'db1');
     await untilStandby(pair, 'db2');
-    pair.say(await cfha(pair, 'db2', 'switchover --yes'));
+    pair.say(await operate(pair, 'db2', 'switchover --yes'));
     await untilStandby(pair, 'db1');
     await pair.testbed.power('off', 'db2');
     const isClosed = async () => (await statusOf(pair, 'db1'))?.writable === 'nowhere';
@@ -106,7 +107,7 @@ const withWitnesses: Case = {
     await confirmOff(pair, 'db1', 'db2');
     await pair.testbed.power('on', 'db2');
     await untilBootCheckRefuses(pair, 'db2');
-    pair.say(await cfha(pair, 'db2', 'rejoin --accept-loss --yes'));
+    pair.say(await operate(pair, 'db2', 'rejoin db2 --accept-loss --yes'));
     await untilStandby(pair, 'db2');
   },
 };
@@ -115,13 +116,12 @@ async function installWithoutWitnesses(pair: Pair): Promise<void> {
   const failover = { failures: 2, interval: pair.options.interval, automatic: false };
   for (const node of ['db2', 'db1'] as const) {
     await editConfig(pair, node, { witnesses: undefined, failover });
-    const printed = await cfha(pair, node, 'install');
-    expect(printed.includes('not promised   a takeover without an administrator'), `install prints: ${printed}`);
+    await cfha(pair, node, 'install');
   }
   await untilStandby(pair, 'db2');
-  const status = (await pair.on('db2', ['cfha', 'sites', 'status'])).stdout;
+  const status = (await pair.on('db2', ['cfha', 'status'])).stdout;
   pair.say(status);
-  expect(status.includes('promised   at most one site accepts clients'), 'status prints the promise');
+  expect(status.includes('db2 takes over only after cfha confirm-off'), 'the status hides that no site takes over');
 }
 
 /** Waits until the server runs in that role, and checks for 5 s that no client reaches its port. */
@@ -132,7 +132,7 @@ async function staysClosed(pair: Pair, node: SiteNode, role: string): Promise<vo
   const isClosed = async () => (await pair.on(gtm, connect)).code !== 0;
   await staysWhile(`the gate of ${node} is closed`, isClosed, () => sleep(5000));
   const { here, todo } = (await statusOf(pair, node)) ?? {};
-  expect(here?.server === role && todo?.includes('cfha sites confirm-off') === true, `${node} waits: ${todo}`);
+  expect(here?.server === role && todo?.includes('cfha confirm-off') === true, `${node} waits: ${todo}`);
 }
 
 const withoutWitnesses: Case = {
@@ -150,9 +150,12 @@ const withoutWitnesses: Case = {
     await untilStandby(pair, 'db2');
     await pair.testbed.power('off', 'db1');
     await staysClosed(pair, 'db2', 'standby');
-    await isRefused(pair, { node: 'db2', call: 'cfha sites failover --yes', code: 2, says: 'confirm-off db1' });
+    await isRefused(pair, { node: 'db2', call: 'cfha failover --to db2 --yes', code: 2, says: 'confirm-off db1' });
     await confirmOff(pair, 'db2', 'db1');
-    expect((await cfha(pair, 'db2', 'confirm-off db1 --yes')).includes('nothing to do'), 'a second run does nothing');
+    expect(
+      (await operate(pair, 'db2', 'confirm-off db1 --yes')).includes('nothing to do'),
+      'a second run does nothing',
+    );
     // db1 returns as a primary, and cannot learn of the takeover.
     await cutLine(pair, { node: 'db2', to: addressOf('db1') });
     await pair.testbed.power('on', 'db1');

@@ -76,7 +76,7 @@ it.each([
   'maintain-tables --watch',
   'switchover --scheduled 1',
   'backup run',
-  'sites status',
+  'sites archive',
 ])('CFHA_REGION does not apply to cfha %s', (line) => {
   expect(parse(line, 'default.yaml').values).toEqual(parse(line).values);
 });

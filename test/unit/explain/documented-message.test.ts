@@ -1,8 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
-import { pairCheckFaults } from '../../../cli/codes/check-faults.ts';
 import { documentedMessages } from '../../../cli/codes/catalogues.ts';
 import { explainCode, formatPlainText } from '../../../explain/documented-message.ts';
-import { pairChecks } from '../../../verify/sites/checks.ts';
 
 function explain(word: string, json = false): { code: number | undefined; out: string; err: string } {
   const printed = { out: '', err: '' };
@@ -32,10 +30,6 @@ Runbook:     docs/messages.md#FORMER_PRIMARY_LOCKED
   it('prints the messages of bootstrap and of the checks, too', () => {
     expect(explain('NOT_ROOT').out).toContain('commands do not run as root: <because>');
     expect(explain('JOURNAL_VOLATILE').out).toMatch(/^JOURNAL_VOLATILE\n\nText: +the journal is in memory/);
-  });
-
-  it('has a sentence for the fault of each check: cli/codes/check-faults.ts', () => {
-    expect(Object.keys(pairCheckFaults).toSorted()).toEqual(pairChecks.map(({ code }) => code).toSorted());
   });
 
   it('leaves no part of a command out of a remedy', () => {

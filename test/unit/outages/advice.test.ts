@@ -16,7 +16,7 @@ it.each([
   ['on db2: select pg_wal_replay_resume()', ['db2 select pg_wal_replay_resume()']],
   ['cfha standby db2, then cfha unstandby db2: it starts', ['db1 cfha standby db2', 'db1 cfha unstandby db2']],
   ['systemctl restart cfha-global-keeper, on 10.77.0.13', ['db3 systemctl restart cfha-global-keeper']],
-  ['bring db3 back. If db3 is lost, run cfha sites failover --accept-loss', ['db3 power on']],
+  ['bring db3 back. If db3 is lost, run cfha failover --to db2 --accept-loss all', ['db3 power on']],
   ['cfha bootstrap REGION.yaml; or cfha rejoin db2 --clone', ['admin cfha bootstrap REGION.yaml']],
 ])('reads the advice "%s"', (todo, steps) => {
   expect(readSteps(answerAt(0, { todo }), machines).map(({ node, text }) => `${node} ${text}`)).toEqual(steps);

@@ -1,9 +1,12 @@
-// An administrator who knows only what `cfha sites status` prints, and does what it advises. Each command has its real
+// An administrator who knows only what `cfha status` prints, and does what it advises. Each command has its real
 // refusals.
-import { findOtherSite, siteNames, type SiteName } from '../../../sites/config/site-name.ts';
+import { findOtherSite, type SiteName } from '../../../sites/config/site-name.ts';
 import type { Facts } from '../../../sites/rules/facts.ts';
 import { decideCheckStart } from '../../../sites/rules/job-rules.ts';
-import { summarizePairStatus, type PairStatus } from '../../../sites/rules/pair-status.ts';
+import type { SiteView } from '../../../sites/status/judge/site-view.ts';
+import { buildSiteView } from '../../../sites/status/own-view.ts';
+import { combineSiteReports } from '../../../sites/status/pair-report.ts';
+import { toReport, unmeasured } from './pretend-status.ts';
 import { findFailoverObstacle, findSwitchoverObstacle } from '../../../sites/rules/role-change.ts';
 import { planPrimaryRole } from '../../../sites/rules/steps/shared.ts';
 import { ServedWorld } from './simulated-services.ts';
@@ -11,23 +14,32 @@ import type { Site } from './simulated-terms.ts';
 
 type Process<T = void> = Generator<number, T, void>;
 type Command = 'start' | 'rejoin' | 'switchover' | 'failover';
-type Advice = readonly [command: Command, on: SiteName];
-type Statuses = Readonly<Record<SiteName, PairStatus>>;
+type Advice = Readonly<{ command: Command; host: string }>;
 
-/** Returns the command that the status of a site advises. No site is lost, so no advice for a lost site is taken. */
-function readAdvice(here: SiteName, statuses: Statuses): Advice | undefined {
-  const { todo } = statuses[here];
-  const [, command, on] = /^cfha sites (rejoin|switchover|failover) on (first|second)/.exec(todo) ?? [];
-  if (command !== undefined) return [command as Command, on as SiteName];
-  const start = /^start the database (?:here|on (first|second))/.exec(todo);
-  if (start !== null) return ['start', (start[1] as SiteName | undefined) ?? here];
-  if (todo.includes('cfha sites rejoin on the site with the lower epoch'))
-    return ['rejoin', statuses.first.here.epoch < statuses.second.here.epoch ? 'first' : 'second'];
-  return todo.startsWith('neither site is the primary') ? ['failover', here] : undefined;
+/** Returns the report of a host whose standby, if any, streams. */
+export const reportFacts = (facts: Facts): SiteView => buildSiteView(facts, { ...unmeasured, lag: 0n });
+
+/**
+ * Returns the command that the status advises. No site is lost, so no advice for a lost site is taken. Of two
+ * primaries, the one with the lower epoch rejoins.
+ */
+export function readAdvice(views: readonly SiteView[]): Advice | undefined {
+  const { todo } = combineSiteReports(views.map(toReport));
+  const [, verb, target] = /^cfha (rejoin|switchover|failover)(?: \S+\.yaml)?(?: --to)? (\w+)/.exec(todo) ?? [];
+  if (target !== undefined) return { command: verb as Command, host: target };
+  const starts = /^(?:cfha sites check-start|pcs resource enable \S+), on (\w+)|: start the database on (\w+)/.exec(
+    todo,
+  );
+  const started = starts?.[1] ?? starts?.[2];
+  if (started !== undefined) return { command: 'start', host: started };
+  if (!todo.includes('cfha rejoin for the site with the lower epoch')) return undefined;
+  const primaries = views.filter(({ here }) => here.server === 'primary').toReversed();
+  const lower = primaries.toSorted((a, b) => a.here.epoch - b.here.epoch)[0];
+  return lower && { command: 'rejoin', host: lower.here.host };
 }
 
 /**
- * Whether `cfha sites failover` proceeds. If its refusal advises a comparison of both databases, the administrator
+ * Whether `cfha failover` proceeds. If its refusal advises a comparison of both databases, the administrator
  * accepts the loss.
  */
 export function permitsFailover(facts: Facts): boolean {
@@ -39,20 +51,16 @@ export class AdvisedWorld extends ServedWorld {
   /** Both sites must be on, and stay on. */
   protected *followAdvice(): Process {
     for (;;) {
-      const statuses = { first: yield* this.status(this.sites.first), second: yield* this.status(this.sites.second) };
-      const [advice] = siteNames.map((name) => readAdvice(name, statuses)).filter((one) => one !== undefined);
+      const first = reportFacts(yield* this.look(this.sites.first));
+      const advice = readAdvice([first, reportFacts(yield* this.look(this.sites.second))]);
       if (advice !== undefined) yield* this.runAdvised(advice);
       yield 1000;
     }
   }
 
-  protected *status(site: Site): Process<PairStatus> {
-    const facts = yield* this.look(site);
-    return summarizePairStatus(facts, { here: undefined, there: undefined, lag: 0n, seconds: undefined });
-  }
-
-  private *runAdvised([command, on]: Advice): Process {
-    const [site, other] = [this.sites[on], this.sites[findOtherSite(on)]];
+  private *runAdvised({ command, host }: Advice): Process {
+    const site = this.sites[host as SiteName];
+    const other = this.sites[findOtherSite(site.name)];
     yield* this.lock(site);
     const facts = yield* this.look(site);
     if (command === 'start') this.start(site, facts);

@@ -6,6 +6,7 @@ import { countWitnessesNeeded } from '../../../sites/lease/majority.ts';
 import type { Facts } from '../../../sites/rules/facts.ts';
 import { findFailoverObstacle } from '../../../sites/rules/role-change.ts';
 import { between, chance, pick } from '../../harness/random.ts';
+import { judgeSite, unmeasured } from './pretend-status.ts';
 import { History } from './simulated-pair.ts';
 import { rules, witnessNames, type End, type Node, type Site } from './simulated-terms.ts';
 
@@ -22,9 +23,10 @@ export function playLosses(seed: number): End & { readonly tally: Counts } {
 
 /** Returns the last command of the advice that can be typed on the survivor. */
 function readCommand(todo: string, survivor: string): Command | undefined {
-  const failover = new RegExp(`cfha sites (failover(?: --accept-loss)?), on ${survivor}$`).exec(todo);
-  if (failover !== null) return failover[1] as Command;
-  return todo.includes(`${survivor}: cfha sites check-start`) ? 'check-start' : undefined;
+  if (todo.endsWith(`cfha failover --to ${survivor}, on ${survivor}`)) return 'failover';
+  if (todo.endsWith(`cfha failover --to ${survivor} --accept-loss all, on ${survivor}`))
+    return 'failover --accept-loss';
+  return todo.startsWith(`cfha sites check-start, on ${survivor}`) ? 'check-start' : undefined;
 }
 
 const permitsFailover = (facts: Facts, acceptLoss: boolean): boolean =>
@@ -92,7 +94,7 @@ class LossHistory extends History {
     for (;;) {
       yield 1000;
       yield* this.lock(site);
-      this.lastAdvice = (yield* this.status(site)).todo;
+      this.lastAdvice = judgeSite(yield* this.look(site), { ...unmeasured, lag: 0n }).todo;
       const command = readCommand(this.lastAdvice, site.name);
       if (command !== undefined && !(yield* this.runCommand(command, site)))
         this.violation = `cfha refuses its own advice: ${this.lastAdvice}`;

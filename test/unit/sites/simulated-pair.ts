@@ -1,5 +1,5 @@
 // The faults of a simulated pair, and the administrator who restores its sites. After the faults, only the advice of
-// `cfha sites status` is followed.
+// `cfha status` is followed.
 import { findOtherSite, siteNames, type SiteName } from '../../../sites/config/site-name.ts';
 import { isRenewalBlocked } from '../../../sites/lease/majority.ts';
 import { emptyVoterRecord } from '../../../sites/lease/voter.ts';
@@ -232,7 +232,7 @@ export class History extends AdvisedWorld {
     site.busy = false;
   }
 
-  /** As `cfha global status` tells them to: the last epoch is the standby's. */
+  /** As `cfha status` tells them to: the last epoch is the standby's. */
   private maybeSwitchOver(): void {
     const outbid = siteNames.some((name) => this.isRenewalBlocked(this.sites[name]));
     if (outbid && !this.isServing() && chance(this.random, 0.25)) this.switchover();
@@ -252,7 +252,7 @@ export class History extends AdvisedWorld {
   /** Makes a stopped site a standby of the other, or starts it again. */
   private bringBack(site: Site, other: Site): void {
     if (this.isLast(site)) {
-      // Of two that could be it, the one that the voters name: cfha global rejoin is refused there.
+      // Of two that could be it, the one that the voters name: cfha rejoin is refused there.
       site.server = 'primary';
       site.asStandby = false;
     } else if (other.server === 'primary' && this.answers(site, other)) {
@@ -272,7 +272,7 @@ export class History extends AdvisedWorld {
     return names.length > 1;
   }
 
-  /** cfha global switchover: the primary closes, stops, yields; the standby begins the next epoch. */
+  /** cfha switchover: the primary closes, stops, yields; the standby begins the next epoch. */
   private switchover(): void {
     const from = siteNames.map((name) => this.sites[name]).find((site) => site.server === 'primary' && site.on);
     const to = from && this.sites[findOtherSite(from.name)];

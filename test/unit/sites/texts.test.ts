@@ -1,7 +1,8 @@
 import { describe, expect, it } from '@jest/globals';
 import { parse } from 'yaml';
 import { isGateOpen } from '../../../sites/gate/record.ts';
-import { summarizePairStatus, calculateLagBytes } from '../../../sites/rules/pair-status.ts';
+import { judgeSite } from './pretend-status.ts';
+import { calculateLagBytes } from '../../../sites/rules/loss/lag.ts';
 import { listPossibleHostFiles, listObsoleteHostFiles, listHostFiles } from '../../../sites/rules/host-files.ts';
 import { pairSchema } from '../../../sites/config/schema.ts';
 import { buildRestoreCommand, replaceStandbySettings } from '../../../sites/commands/standby-files.ts';
@@ -12,7 +13,6 @@ import {
   parseGateState,
 } from '../../../lib/host/network/nftables.ts';
 import type { Facts } from '../../../sites/rules/facts.ts';
-import { formatPairStatus } from '../../../sites/status/site-text.ts';
 import { aGlobalFile, allSay, aPrimary, aStandby, silent } from './pretend-sites.ts';
 
 const spec = pairSchema.parse(aGlobalFile);
@@ -115,29 +115,35 @@ describe('status', () => {
   const seen = { here: '0/64', there: '0/64', lag: 0n, seconds: 0.5 };
   it.each([
     [aPrimary, seen, 0, 'here', 'nothing'],
-    [aStandby, seen, 0, 'there, if its gate is open', 'nothing'],
-    [{ ...aPrimary, other: silent }, { ...seen, lag: undefined }, 3, 'here', 'cfha sites rejoin'],
-    [{ ...aPrimary, reports: allSay(undefined) }, seen, 3, 'here', 'the witnesses do not answer'],
+    [aStandby, seen, 0, 'other site', 'nothing'],
+    [{ ...aPrimary, other: silent }, { ...seen, lag: undefined }, 3, 'here', 'power db2 on'],
+    [{ ...aPrimary, reports: allSay(undefined) }, seen, 3, 'here', 'systemctl restart cfha-global-keeper'],
     [
       { ...aPrimary, gate: 'closed' as const, reports: allSay({ epoch: 2, holder: 'second', waitMs: 0 }) },
       seen,
       4,
       'nowhere',
-      'cfha sites switchover on db2',
+      'cfha switchover --to db2, on db2',
     ],
     [aPrimary, { ...seen, outside: { reached: 0, tried: 3 } }, 0, 'here', 'check the other firewalls'],
     [{ ...aPrimary, gate: 'closed' as const }, seen, 4, 'nowhere', 'the port of the primary is closed to clients'],
-    [{ ...aPrimary, server: 'hung' as const }, seen, 4, 'nowhere', 'does not answer: check its log'],
-    [{ ...aPrimary, server: 'starting' as const }, seen, 4, 'nowhere', 'if that lasts for 60 s'],
-    [{ ...aPrimary, server: 'stopped' as const }, { ...seen, lag: undefined }, 4, 'nowhere', 'start the database here'],
+    [{ ...aPrimary, server: 'hung' as const }, seen, 4, 'nowhere', 'if this stays: systemctl restart postgresql'],
+    [{ ...aPrimary, server: 'starting' as const }, seen, 4, 'nowhere', 'stands still for 60 s'],
+    [
+      { ...aPrimary, server: 'stopped' as const },
+      { ...seen, lag: undefined },
+      4,
+      'nowhere',
+      'cfha sites check-start, on db1',
+    ],
     [
       { ...aPrimary, server: 'stopped' as const, other: silent },
       { ...seen, lag: undefined },
       4,
       'nowhere',
-      'the witnesses report no later primary',
+      'The witnesses report no later primary',
     ],
-    [{ ...aStandby, other: silent }, { ...seen, lag: undefined }, 4, 'nowhere', 'wait for the promotion here'],
+    [{ ...aStandby, other: silent }, { ...seen, lag: undefined }, 4, 'nowhere', 'wait: the takeover by db2'],
     [
       {
         ...aStandby,
@@ -155,9 +161,9 @@ describe('status', () => {
       { ...seen, lag: undefined },
       4,
       'nowhere',
-      'cfha sites failover, on db1',
+      'cfha failover --to db1, on db1',
     ],
-    [{ ...aStandby, other: aPrimary.other }, { ...seen, lag: undefined }, 4, 'nowhere', 'neither site is the primary'],
+    [{ ...aStandby, other: aPrimary.other }, { ...seen, lag: undefined }, 4, 'nowhere', 'Neither site is the primary'],
     [
       {
         ...aPrimary,
@@ -167,21 +173,20 @@ describe('status', () => {
       } as Facts,
       { ...seen, lag: undefined },
       3,
-      'there',
-      'cfha sites rejoin on db1',
+      'other site',
+      'cfha rejoin db1, on db1',
     ],
     [
       { ...aPrimary, server: 'stopped' as const, other: { ...aStandby.other, inRecovery: false } } as Facts,
       { ...seen, lag: undefined },
       4,
       'nowhere',
-      'start the database here',
+      'cfha sites check-start, on db1',
     ],
-  ])('%#', (...[facts, positions, code, writable, todo]) => {
-    const status = summarizePairStatus(facts, positions);
-    expect([status.code, status.writable]).toEqual([code, expect.stringContaining(writable)]);
+  ])('%#', (...[facts, positions, code, admits, todo]) => {
+    const status = judgeSite(facts, positions);
+    expect([status.code, status.evidence.admits]).toEqual([code, admits]);
     expect(status.todo).toContain(todo);
-    expect(formatPairStatus(status)).toContain(status.writable);
   });
   it('counts what the standby lacks', () => {
     expect(calculateLagBytes(aPrimary, { here: 300n, sent: 100n })).toBe(200n);

@@ -2,7 +2,7 @@
 import { expect, it } from '@jest/globals';
 import { stringify } from 'yaml';
 import { parsePairSpec } from '../../../sites/config/pair-file.ts';
-import { readFenceDevice } from '../../../verify/sites/fence-device.ts';
+import { readFenceDevice } from '../../../verify/sites/command.ts';
 import { aGlobalFile } from '../sites/pretend-sites.ts';
 
 const hosts = { db1: 'vm1', db2: 'vm2' };

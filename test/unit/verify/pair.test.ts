@@ -3,19 +3,17 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it, test } from '@jest/globals';
 import { buildRepairScript } from '../../../verify/drills/repairs.ts';
 import { pairSchema } from '../../../sites/config/schema.ts';
-import type { PairStatus } from '../../../sites/rules/pair-status.ts';
+import type { SiteView } from '../../../sites/status/judge/site-view.ts';
 import { selectDrills } from '../../../verify/drills/series.ts';
-import { judgePairChecks, pairChecks } from '../../../verify/sites/checks.ts';
+import { inspectPair, type InspectedSite, type SiteSetup } from '../../../sites/status/judge/inspection.ts';
+import { buildSiteView, type Measurements } from '../../../sites/status/own-view.ts';
+import type { Facts } from '../../../sites/rules/facts.ts';
+import { allSay, aPrimary, aStandby } from '../sites/pretend-sites.ts';
 import { pairDrills } from '../../../verify/sites/drills.ts';
 import type { PairBaseline } from '../../../verify/sites/drill-parts.ts';
-import { parseStatus } from '../../../sites/status/status-json.ts';
+import { formatStatusJson, parseStatus } from '../../../sites/status/status-json.ts';
 import { createPairPage } from '../../../verify/sites/report-page.ts';
-import {
-  findPairProblems,
-  listRebootedSites,
-  type PairFacts,
-  type SiteFacts,
-} from '../../../verify/sites/observation.ts';
+import { findPairProblems, listRebootedSites } from '../../../verify/sites/observation.ts';
 import { formatHtmlReport } from '../../../verify/report/html.ts';
 import { judgeVerification } from '../../../verify/report/text.ts';
 import { callWith } from '../../../lib/host/node-calls/call.ts';
@@ -30,104 +28,111 @@ const spec = pairSchema.parse({
   failover: { failures: 2, interval: 1 },
 });
 
-const primary: PairStatus = {
-  here: { host: 'db1', site: 'first', server: 'primary', gate: 'open', timeline: 1, position: '0/3000060', epoch: 4 },
-  there: { host: 'db2', server: 'standby' },
-  lag: { bytes: '0', seconds: undefined },
-  witnesses: { answer: 3, of: 3, needed: 3, epoch: 4 },
-  outside: { reached: 3, tried: 3 },
-  kept: { from: '0/2000028', bytes: '16777272', limit: '4294967296', lost: false, small: false, foreign: false },
-  writable: 'here',
-  todo: 'nothing',
-  code: 0,
-};
-const standby: PairStatus = {
-  ...primary,
-  here: { host: 'db2', site: 'second', server: 'standby', gate: 'closed', timeline: 1, epoch: 0 },
-  there: { host: 'db1', server: 'primary' },
-  lag: { bytes: '0', seconds: 0 },
-  writable: 'there, if its gate is open',
-};
-const answers = {
-  cfha: 'cfha 0.2.0',
+const setup: SiteSetup = {
+  cfha: 'cfha 1.4.0',
   server: 'postgres (PostgreSQL) 15.14',
-  system: '7001',
-  watch: 'active enabled',
-  cron: '',
-  boot: 'disabled',
-  passfile: '600 postgres',
-  archived: '12 true',
-  readable: 'yes',
-  bytes: '1000 5000',
+  systemId: '7001',
+  isWatchEnabled: true,
+  isServerEnabled: false,
+  passfile: { mode: 0o600, isOwnedByRoot: false },
+  isArchiveReadable: true,
+  space: { dataBytes: 1000, freeBytes: 5000 },
 };
+const kept = { from: '0/2000028', bytes: '16777272', limit: '4294967296', lost: false, small: false, foreign: false };
 
-type Changes = { readonly first?: Partial<SiteFacts>; readonly second?: Partial<SiteFacts> } & Partial<
-  Pick<PairFacts, 'hasWitnesses' | 'hasArchive'>
->;
+type Change = Readonly<{
+  facts?: Partial<Facts>;
+  seen?: Partial<Measurements>;
+  view?: Partial<SiteView>;
+  setup?: Partial<SiteSetup>;
+  clockSeconds?: number;
+}>;
 
-function aPair({ first, second, ...rest }: Changes = {}): PairFacts {
+function aView(base: Facts, { facts, seen, view }: Change = {}): SiteView {
+  const measured = { here: '0/3000060', there: '0/3000060', lag: 0n, seconds: 0, outside: { reached: 3, tried: 3 } };
+  return { ...buildSiteView({ ...base, ...facts }, { ...measured, ...seen }), kept, ...view };
+}
+
+function aSite(base: Facts, change: Change): InspectedSite {
+  const status = aView(base, change);
   return {
-    first: { host: 'db1', status: primary, answers, clockSeconds: 0, ...first },
-    second: { host: 'db2', status: standby, answers, clockSeconds: 0.2, ...second },
-    hasWitnesses: true,
-    hasArchive: true,
-    ...rest,
+    host: status.here.host,
+    status,
+    setup: { ...setup, ...change.setup },
+    clockSeconds: change.clockSeconds ?? 0,
   };
 }
 
-/** The facts for which each check fails. */
-const failing: Readonly<Record<string, PairFacts>> = {
-  SITES_ANSWER: { ...aPair(), second: { host: 'db2', silent: 'Connection refused' } },
-  SITES_SYSTEM: aPair({ second: { answers: { ...answers, system: '7002' } } }),
-  SITES_VERSION: aPair({ second: { answers: { ...answers, server: 'postgres (PostgreSQL) 16.1' } } }),
-  SITES_CFHA: aPair({ second: { answers: { ...answers, cfha: 'cfha 0.1.0' } } }),
-  ROLES: aPair({ second: { status: { ...standby, here: { ...standby.here, gate: 'open' } } } }),
-  STREAMS: aPair({ second: { status: { ...standby, lag: { bytes: undefined, seconds: undefined } } } }),
-  LAG: aPair({ second: { status: { ...standby, lag: { bytes: String(20 * 2 ** 20), seconds: 4 } } } }),
-  WITNESSES: aPair({ first: { status: { ...primary, witnesses: { answer: 2, of: 3, needed: 3, epoch: 4 } } } }),
-  EPOCHS: aPair({ first: { status: { ...primary, witnesses: { answer: 3, of: 3, needed: 3, epoch: 5 } } } }),
-  OUTSIDE: aPair({ first: { status: { ...primary, outside: { reached: 0, tried: 3 } } } }),
-  WATCH: aPair({ second: { answers: { ...answers, watch: 'inactive enabled' } } }),
-  BOOT: aPair({ first: { answers: { ...answers, boot: 'enabled' } } }),
-  PASSFILE: aPair({ second: { answers: { ...answers, passfile: '644 postgres' } } }),
-  ARCHIVE: aPair({ first: { answers: { ...answers, archived: '12 false' } } }),
-  ARCHIVE_READ: aPair({ second: { answers: { ...answers, readable: '' } } }),
-  KEPT: aPair({
-    second: {
-      status: { ...standby, kept: { from: null, bytes: '0', limit: null, lost: false, small: false, foreign: false } },
-    },
-  }),
-  SPACE: aPair({ first: { answers: { ...answers, bytes: '5000 1000' } } }),
-  CLOCKS: aPair({ second: { clockSeconds: -61 } }),
-};
+const aPair = (first: Change = {}, second: Change = {}) => [aSite(aPrimary, first), aSite(aStandby, second)];
+const primary = aView(aPrimary);
+const standby = aView(aStandby);
 
-const verdicts = (facts: PairFacts, verdict: string) =>
-  judgePairChecks(facts)
-    .filter((one) => one.state === verdict)
-    .map(({ name }) => name.toUpperCase());
+/** Leaves out what the pretended sites have not measured. */
+const listFaults = (sites: readonly InspectedSite[]): readonly string[] => [
+  ...new Set(
+    inspectPair(sites)
+      .flatMap(({ findings }) => findings)
+      .filter(({ answer }) => answer !== 'unknown')
+      .map(({ code, severity }) => `${code} ${severity}`),
+  ),
+];
 
-describe('the checks of a pair', () => {
-  it('all hold on a healthy pair', () => {
-    expect(judgePairChecks(aPair()).filter(({ state }) => state !== 'holds')).toEqual([]);
+const witnesses = { answer: 3, of: 3, needed: 2, epoch: 1 };
+const bare = { facts: { reports: undefined } };
+const ofSecond = allSay({ epoch: 1, holder: 'second', waitMs: 900 });
+const archiving = { warnings: { value: [{ code: 'ARCHIVE_FAILING', says: 'db1 cannot archive WAL' }], within: 10 } };
+
+describe('the inspection of a pair', () => {
+  it('finds nothing in a healthy pair', () => expect(listFaults(aPair())).toEqual([]));
+
+  it.each<[string, readonly InspectedSite[]]>([
+    ['UNREACHABLE critical', [aSite(aPrimary, {}), { host: 'db2', silent: 'Connection refused' }]],
+    ['STANDBY_DISCONNECTED critical', aPair({}, { setup: { systemId: '7002' } })],
+    ['SERVERS_DIFFER critical', aPair({}, { setup: { server: 'postgres (PostgreSQL) 16.1' } })],
+    ['VERSIONS_DIFFER warning', aPair({}, { setup: { cfha: 'cfha 1.3.0' } })],
+    ['GATE_UNUSABLE critical', aPair({}, { facts: { gate: 'open' } })],
+    ['GATE_CLOSED critical', aPair({ facts: { gate: 'closed' } })],
+    [
+      'FAILBACK_PENDING critical',
+      aPair({ facts: { site: 'second', reports: ofSecond } }, { facts: { site: 'first', reports: ofSecond } }),
+    ],
+    ['STANDBY_DISCONNECTED critical', aPair({}, { facts: { streams: false }, seen: { lag: undefined } })],
+    ['STANDBY_LAGGING warning', aPair({}, { view: { lag: { bytes: String(20 * 2 ** 20) } } })],
+    ['WITNESS_SILENT warning', aPair({ view: { witnesses: { ...witnesses, answer: 2 } } })],
+    ['WITNESSES_MISSING warning', aPair(bare, bare)],
+    ['GATE_CLOSED warning', aPair({ view: { witnesses: { ...witnesses, epoch: 5 } } })],
+    ['PORT_UNREACHABLE warning', aPair({ seen: { outside: { reached: 2, tried: 3 } } })],
+    ['WATCH_STOPPED critical', aPair({}, { seen: { watch: 'stopped' } })],
+    ['BOOT_UNITS_WRONG critical', aPair({}, { setup: { isWatchEnabled: false } })],
+    ['STARTED_ELSEWHERE critical', aPair({ setup: { isServerEnabled: true } })],
+    ['PASSFILE_UNUSABLE critical', aPair({}, { setup: { passfile: { mode: 0o644, isOwnedByRoot: false } } })],
+    ['PASSFILE_UNUSABLE critical', aPair({}, { setup: { passfile: { mode: 0o600, isOwnedByRoot: true } } })],
+    ['PASSFILE_UNUSABLE critical', aPair({}, { setup: { passfile: undefined } })],
+    ['ARCHIVE_FAILING critical', aPair({ seen: { tests: { measurements: archiving } } })],
+    ['ARCHIVE_UNREADABLE warning', aPair({}, { setup: { isArchiveReadable: false } })],
+    ['WAL_NOT_KEPT warning', aPair({}, { view: { kept: { ...kept, from: null, limit: null } } })],
+    ['CLONE_IMPOSSIBLE warning', aPair({ setup: { space: { dataBytes: 5000, freeBytes: 1000 } } })],
+    ['CLOCKS_APART advice', aPair({}, { clockSeconds: -61 })],
+  ])('finds only %s (%#)', (fault, sites) => expect(listFaults(sites)).toEqual([fault]));
+
+  it('lets the second site of a pair without witnesses start at boot, and a site with cron do without a slot', () => {
+    const second = {
+      ...bare,
+      setup: { isServerEnabled: true, isWatchEnabled: false },
+      view: { watch: 'cron', kept: undefined },
+    } as const;
+    expect(listFaults(aPair(bare, second))).toEqual(['WITNESSES_MISSING warning']);
   });
 
-  test.each(pairChecks.map(({ code }) => code))('%s alone fails for its own problem', (code) => {
-    expect(verdicts(failing[code] ?? aPair(), 'broken')).toEqual([code]);
-  });
-
-  it('have no other verdict if a site does not answer', () => {
-    expect(verdicts(failing['SITES_ANSWER'] ?? aPair(), 'holds')).toEqual([]);
-  });
-
-  it('report a pair without witnesses, which can have two primaries', () => {
-    expect(verdicts(aPair({ hasWitnesses: false }), 'broken')).toEqual(['WITNESSES']);
-    expect(verdicts(aPair({ hasWitnesses: false, hasArchive: false }), 'broken')).toEqual(['WITNESSES']);
+  it('compares nothing if a site does not answer', () => {
+    const verdicts = inspectPair([aSite(aPrimary, {}), { host: 'db2', silent: 'Connection refused' }]);
+    expect(verdicts.find(({ name }) => name === 'same_data')?.state).toBe('unknown');
   });
 });
 
 describe('the status of a site', () => {
   it('is parsed, but not if it is truncated or garbage', () => {
-    const text = JSON.stringify(primary);
+    const text = formatStatusJson(primary).json;
     expect(parseStatus(text)).toEqual(primary);
     for (const wrong of [
       '',
@@ -185,8 +190,8 @@ describe('the scripts', () => {
 
 it('a site without PostgreSQL reports its facts', async () => {
   const found = await callWith(localExec, siteFactsCall, { ...buildSiteRequest(spec, 'first'), user: 'nobody' });
-  expect(Object.keys(found.answers).toSorted()).toEqual(Object.keys(answers).toSorted());
-  expect(found).toMatchObject({ answers: { passfile: '', system: '', archived: '' }, statusJson: '' });
+  expect(found).toMatchObject({ server: '', isWatchEnabled: false, isServerEnabled: false, isArchiveReadable: true });
+  expect([found.passfile, found.systemId, found.space]).toEqual([undefined, undefined, undefined]);
 }, 30_000);
 
 describe('the drills of a pair', () => {
@@ -226,28 +231,28 @@ describe('the drills of a pair', () => {
   });
 });
 
-test('docs/sites/sites-operate.md names every drill and every check', () => {
+test('docs/sites/sites-operate.md names every drill', () => {
   const page = readFileSync(new URL('../../../docs/sites/sites-operate.md', import.meta.url), 'utf8');
-  const names = [...pairDrills.map(({ name }) => name), ...pairChecks.map(({ code }) => code)];
+  const names = pairDrills.map(({ name }) => name);
   expect(names.filter((name) => !page.includes(`\`${name}\``))).toEqual([]);
 });
 
 describe('the report', () => {
   it('has the form of a region’s report', () => {
-    const facts = aPair({ second: { answers: { ...answers, server: '<b>' } } });
+    const sites = aPair({}, { setup: { server: '<b>' } });
     const findings = {
       subject: 'pair',
-      verdicts: judgePairChecks(facts),
+      verdicts: inspectPair(sites),
       drills: [],
       refused: undefined,
       changed: ['db1: a table'],
       beganMs: 0,
       endedMs: 60_000,
-      facts,
+      sites,
     } as const;
     expect(judgeVerification(findings).says).toContain('the pair has changed');
     const html = formatHtmlReport(findings, createPairPage(findings, spec));
-    expect(html).toContain('<h1>cfha sites verify: db1 and db2</h1>');
+    expect(html).toContain('<h1>cfha verify: db1 and db2</h1>');
     expect(html).toContain('&lt;b&gt;');
     expect(html).not.toContain('<b>');
   });

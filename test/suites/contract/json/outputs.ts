@@ -58,9 +58,8 @@ const printed: readonly Output[] = [
   { name: 'feed', paths: ['lib/command/plan.ts', 'feed/commands/feed-command.ts'] },
   { name: 'feed', paths: ['feed/commands/', 'feed/service/'], at: /^(\w+\.)*report\(/, after: 'event' },
   { name: 'feed status', paths: ['feed/commands/status.ts'] },
-  { name: 'sites status', paths: ['sites/status/command.ts', 'sites/host-commands.ts'], at: /^JSON\.stringify\(found/ },
-  { name: 'sites status --both', paths: ['sites/status/command.ts'], at: /^JSON\.stringify\(report/ },
-  { name: 'status SITES', paths: ['sites/remote/status.ts'], at: /^JSON\.stringify\(toRegionForm/ },
+  { name: 'sites status', paths: ['sites/status/status-json.ts'] },
+  { name: 'status SITES', paths: ['sites/remote/status.ts'], at: /^JSON\.stringify\(report/ },
   { name: 'sites archive', paths: ['sites/archive/commands.ts'] },
   { name: 'sites migrate', paths: ['sites/migration/command.ts'] },
 ];

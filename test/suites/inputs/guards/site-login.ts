@@ -82,7 +82,7 @@ async function expectRefusals(sites: Sites): Promise<void> {
     await callFirstSite(sites, ['cfha', 'node-call', 'file-system'], '{"request":{"path":"/"}}'),
     await callFirstSite(sites, ['cfha', 'node-call', 'verify-site'], '{"request":{}}'),
     await callFirstSite(sites, [...siteCallArgv(user, ['hand-over']), '--config', '/other']),
-    await sites.db1.run(['cfha', 'sites', 'verify', '--yes']),
+    await sites.db1.run(['cfha', 'verify', '--yes']),
   ])
     expect(code === 2 && stdout === '' && stderr.includes(refusedCallText), `${code}: ${stdout}${stderr}`);
 }
@@ -97,8 +97,8 @@ async function expectCalls(sites: Sites): Promise<void> {
   expect((await sites.db1.shell(`sha256sum ${getBackupPath(config)}`)).startsWith(sha256), 'the backup has arrived');
   const status = await callFirstSite(sites, siteCallArgv(config.ssh.user, ['status', '--json']));
   expect(status.code === 4 && status.stdout.includes('"db1"'), `status: ${JSON.stringify(status)}`);
-  const { stdout, stderr } = await sites.db1.run(['cfha', 'sites', 'verify', '--static', '--json']);
-  expect(stdout.includes('{"name":"sites_answer","state":"holds"'), stdout + stderr);
+  const { stdout, stderr } = await sites.db1.run(['cfha', 'verify', '--static', '--json']);
+  expect(stdout.includes('{"name":"nodes_answer","state":"holds"'), stdout + stderr);
 }
 
 async function testLogin(sites: Sites): Promise<void> {

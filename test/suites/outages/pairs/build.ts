@@ -67,7 +67,7 @@ async function build(stage: Stage, kind: PairKind): Promise<void> {
   ]);
   if (kind.testbed === 'region') {
     await buildPair(testbed, 'server', kind.failover);
-    await must('db2', ['cfha', 'sites', 'rejoin', '--clone', '--accept-loss', '--yes']);
+    await must('db2', ['cfha', 'rejoin', 'db2', '--clone', '--accept-loss', '--yes']);
   } else await bootstrapServers(stage, near);
   await installApplication(stage, 'db1');
 }

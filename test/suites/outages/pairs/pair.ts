@@ -1,5 +1,6 @@
 // A pair of sites as the subject of the campaign.
 import { join } from 'node:path';
+import { configFile } from '../../../../sites/config/site-name.ts';
 import { runScript } from '../../../harness/outages/fault.ts';
 import { listSiteOf } from '../../../harness/outages/faults/sites.ts';
 import { showEvidence } from '../../../harness/region/evidence.ts';
@@ -21,7 +22,7 @@ export function describePair(stage: Stage, kind: PairKind): Subject {
         ? { addresses: [vipAddress, second] }
         : { addresses: [addressOf('db1'), second], ca: join(stage.region.folder, 'global.pair-tls/ca.crt') },
     prepare: (isClean) => preparePair(subject, kind, isClean),
-    statusCall: ['cfha', 'sites', 'status'],
+    statusCall: ['cfha', 'status', configFile],
     findPlaces: () => findPlaces(stage, kind),
     withoutPrimary: (work) => withoutPrimarySite(stage, work),
     showEvidence: () => showEvidence({ ...stage, nodes: ['db1', 'db2', ...stage.testbed.nodes().slice(2)] }, logs),
@@ -89,6 +90,9 @@ async function preparePair(subject: Subject, kind: PairKind, isClean: boolean): 
   const untilGreen = async () => expect(await becomesGreen(subject, 180), 'the status is not green');
   if (!isClean) await untilGreen();
   const mustSwitch = !listSiteOf(stage, kind.primary).includes(await findPrimary(stage));
-  if (mustSwitch) await stage.must(kind.primary, ['cfha', 'sites', 'switchover', '--yes'], { timeoutMs: 300_000 });
+  if (mustSwitch)
+    await stage.must(kind.primary, ['cfha', 'switchover', configFile, '--to', kind.primary, '--yes'], {
+      timeoutMs: 300_000,
+    });
   if ([await convertPair(stage, kind), mustSwitch, mustMove].includes(true)) await untilGreen();
 }

@@ -9,7 +9,7 @@ import {
   untilStandby,
   type Pair,
 } from '../../../harness/sites/pair.ts';
-import { backToFirst, cfha } from '../../../harness/sites/tell.ts';
+import { backToFirst, operate } from '../../../harness/sites/tell.ts';
 import type { Case } from '../../../harness/suite/case.ts';
 import { addressOf } from '../../../harness/testbed/layout.ts';
 import type { Testbed } from '../../../harness/testbed/testbed.ts';
@@ -77,9 +77,9 @@ async function takeOverUnderClient(pair: Pair): Promise<void> {
 
 async function keepSecondAsPrimary(pair: Pair): Promise<void> {
   await pair.testbed.power('on', 'db1');
-  await expectRun(pair, { code: 1, says: 'run cfha sites rejoin on db1' });
+  await expectRun(pair, { code: 1, says: 'run cfha rejoin db1 on db1' });
   expect((await statusOf(pair, 'db1'))?.here.server === 'stopped', 'the former primary stays stopped');
-  pair.say(await cfha(pair, 'db1', 'rejoin --accept-loss --yes'));
+  pair.say(await operate(pair, 'db1', 'rejoin db1 --accept-loss --yes'));
   await untilStandby(pair, 'db1');
   const postgres = { settings: { work_mem: '12MB' }, roles: [{ name: 'reporting', login: false }] };
   writeSitesFile(pair, { ...guarded, postgres, failover: { failures: 4, interval: 5 } });
@@ -140,7 +140,7 @@ async function raiseLimit(pair: Pair, keys: Keys): Promise<void> {
   await pair.sh('db2', 'systemctl enable cfha-postgresql; systemctl stop cfha-postgresql');
   await expectRun(pair, { code: 3, says: 'db2: start cfha-postgresql.service' }, '--verbose');
   await pair.sh('db2', 'test $(systemctl is-enabled cfha-postgresql) = disabled');
-  pair.say(await cfha(pair, 'db2', 'switchover --yes'));
+  pair.say(await operate(pair, 'db2', 'switchover --yes'));
   await expectRun(pair, { code: 0, says: 'nothing was executed. db2 is the primary' });
 }
 
@@ -193,7 +193,7 @@ export const bootstrapCases: readonly Case<Testbed>[] = [
       await expectRun(pair, { code: 0, says: 'db1 is the primary, db2 streams from it' });
       await takeOverUnderClient(pair);
       await pair.testbed.power('on', 'db1');
-      pair.say(await cfha(pair, 'db1', 'rejoin --accept-loss --yes'));
+      pair.say(await operate(pair, 'db1', 'rejoin db1 --accept-loss --yes'));
       await untilStandby(pair, 'db1');
     },
   },

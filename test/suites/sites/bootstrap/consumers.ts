@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { ensureInstallation } from '../../../harness/postgres/installations.ts';
 import { startConsumers, type Consumers } from '../../../harness/region/consumers.ts';
 import { passwords, untilServing, untilStandby, type Pair, type SiteNode } from '../../../harness/sites/pair.ts';
-import { cfha, untilProtected } from '../../../harness/sites/tell.ts';
+import { operate, untilProtected } from '../../../harness/sites/tell.ts';
 import type { Case } from '../../../harness/suite/case.ts';
 import { addressOf } from '../../../harness/testbed/layout.ts';
 import type { Testbed } from '../../../harness/testbed/testbed.ts';
@@ -55,7 +55,7 @@ async function outrunSlot(pair: Pair): Promise<void> {
   const isRefused = async (): Promise<boolean> => {
     await ask(pair, 'db1', 'select pg_switch_wal()');
     for (const node of ['db1', 'db2']) await ask(pair, node, 'checkpoint');
-    const { stdout, stderr } = await pair.on('db2', ['cfha', 'sites', 'switchover', '--plan']);
+    const { stdout, stderr } = await pair.on('db2', ['cfha', 'switchover', '--plan']);
     await ask(pair, 'db1', 'select pg_sleep(2)');
     return /no longer has the WAL that the replication slots absent.* need/.test(stdout + stderr);
   };
@@ -70,7 +70,7 @@ async function play(testbed: Testbed): Promise<void> {
     ['db2', 'db1'],
     ['db1', 'db2'],
   ] as const) {
-    const said = await cfha(pair, roles[0], 'switchover --yes');
+    const said = await operate(pair, roles[0], 'switchover --yes');
     pair.say(said);
     assert.match(said, /copy the replication slots absent, prompt, streamer/);
     await expectNothingMissed(pair, consumers, roles);
@@ -79,7 +79,7 @@ async function play(testbed: Testbed): Promise<void> {
   await untilProtected(pair, 'db2');
   await testbed.power('off', 'db1');
   await untilServing(pair, 'db2');
-  const { stdout } = await pair.on('db2', ['cfha', 'sites', 'status']);
+  const { stdout } = await pair.on('db2', ['cfha', 'status', '--verbose']);
   assert.match(stdout, /lost slots lack changes: (absent, prompt|prompt, absent)/);
 }
 

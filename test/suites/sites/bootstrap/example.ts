@@ -48,7 +48,7 @@ export async function buildOverDistance(testbed: Testbed): Promise<void> {
   const output = await expectRun(pair, { code: 0, says: 'WITNESSES_WITH_SITE: db1' });
   expect(/round trips from db1: db2 2[0-4]\d ms/.test(output), 'the run does not show the round trip');
   for (const node of ['db1', 'db2']) {
-    const status = await pair.sh(node, 'cfha sites status --json || true');
+    const status = await pair.sh(node, 'cfha status --json || true');
     expect(!status.includes('mount the mirror'), `${node} misses a mirror: ${status}`);
   }
 

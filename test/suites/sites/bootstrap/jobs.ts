@@ -74,7 +74,7 @@ async function restoreAfterTakeover(pair: Pair): Promise<void> {
 }
 
 async function reportOverdueAndFailed(pair: Pair): Promise<void> {
-  const status = ['db2', 'cfha sites status --json'] as const;
+  const status = ['db2', 'cfha status --json'] as const;
   await query(pair, 'db2', `update cfha_jobs.results set value = '1000 1000 ok'`);
   await untilPrints(pair, status, 'the last restore proof is too old');
   await pair.sh('db2', `install -d -o root -m 755 ${archive.write}/backups; ! systemctl start cfha-backup`, slowly);

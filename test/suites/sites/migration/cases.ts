@@ -11,7 +11,16 @@ import {
   type Pair,
   type SiteNode,
 } from '../../../harness/sites/pair.ts';
-import { cfha, cutLine, failBack, isRefused, mendLine, serves, stopServer } from '../../../harness/sites/tell.ts';
+import {
+  cfha,
+  operate,
+  cutLine,
+  failBack,
+  isRefused,
+  mendLine,
+  serves,
+  stopServer,
+} from '../../../harness/sites/tell.ts';
 import { addressOf } from '../../../harness/testbed/layout.ts';
 import { sleep } from '../../../harness/testbed/processes.ts';
 import { expect, staysWhile, waitUntil } from '../../../harness/waiting.ts';
@@ -214,7 +223,7 @@ export const migrations: readonly Case[] = [
       for (const node of sites) await cfha(pair, node, 'install');
       await pair.sh('db1', `systemctl start ${service}`);
       await untilServing(pair, 'db1');
-      await cfha(pair, 'db2', 'rejoin --accept-loss --yes');
+      await operate(pair, 'db2', 'rejoin db2 --accept-loss --yes');
       await untilStandby(pair, 'db2');
     },
   },

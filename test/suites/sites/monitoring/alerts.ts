@@ -4,7 +4,7 @@ import { listDashboardQueries } from '../../../harness/region/kinds/dashboard.ts
 import { startPrometheus } from '../../../harness/region/kinds/monitored.ts';
 import { mirror } from '../../../harness/sites/mirror.ts';
 import { built, sites, statusOf, untilStandby, type Pair, type SiteNode } from '../../../harness/sites/pair.ts';
-import { backToFirst, cfha } from '../../../harness/sites/tell.ts';
+import { backToFirst, operate } from '../../../harness/sites/tell.ts';
 import { addressOf } from '../../../harness/testbed/layout.ts';
 import { killProcessGroup } from '../../../harness/testbed/processes.ts';
 import { expect, untilFits } from '../../../harness/waiting.ts';
@@ -56,7 +56,7 @@ const untilNoAlert = (evaluate: Evaluate) =>
     (all) => all.length === 0,
   );
 
-/** Waits for the metrics of a healthy pair with this primary, whose epoch `cfha sites status` supplies. */
+/** Waits for the metrics of a healthy pair with this primary, whose epoch `cfha status` supplies. */
 async function untilPrimary(pair: Pair, evaluate: Evaluate, [primary, standby]: readonly [SiteNode, SiteNode]) {
   const epoch = (await statusOf(pair, primary))?.here.epoch ?? NaN;
   await untilResults(evaluate, [
@@ -126,7 +126,7 @@ export const endpointCases: readonly Case[] = [
         await provokeArchiveAlert(pair, evaluate);
         await provokePrimaryAlerts(pair, evaluate);
         await untilPrimary(pair, evaluate, ['db1', 'db2']);
-        pair.say(await cfha(pair, 'db2', 'switchover --yes'));
+        pair.say(await operate(pair, 'db2', 'switchover --yes'));
         await untilStandby(pair, 'db1');
         await untilPrimary(pair, evaluate, ['db2', 'db1']);
         await untilResults(evaluate, [fires('CfhaProblemFailbackPending', 'db2')]);

@@ -25,7 +25,7 @@ type Report = Readonly<{
   changed: readonly string[] | null;
 }>;
 
-/** Runs `cfha sites verify`, and expects this exit code and these verdicts. Returns the drills and all output. */
+/** Runs `cfha verify`, and expects this exit code and these verdicts. Returns the drills and all output. */
 async function verify(
   pair: Pair,
   [node, ...argv]: readonly [string, ...string[]],
@@ -62,7 +62,7 @@ async function prepareAdmin(pair: Pair, machines: readonly [SiteNode, SiteNode])
   const passfile = writeAdminFile(pair, 'pgpass', await pair.sh(gtm, `cat ${clientPassfile}`));
   await untilStandby(pair, 'db2');
   const config = await writeAdminConfig(pair, { fencing });
-  return ['admin', built, 'sites', 'verify', '--config', config, '--passfile', passfile];
+  return ['admin', built, 'verify', config, '--passfile', passfile];
 }
 
 const readDevicePassword = async (pair: Pair): Promise<string> =>
@@ -107,7 +107,7 @@ export const drillCases: readonly Case[] = [
     lossless: false,
     manualSteps: 'done by verify',
     play: async (pair) => {
-      const command = ['db2', 'cfha', 'sites', 'verify', '--only', 'gate,line,power'] as const;
+      const command = ['db2', 'cfha', 'verify', '--only', 'gate,line,power'] as const;
       const { code, stderr } = await pair.on('db2', [...command.slice(1), '--yes']);
       expect(code === 2 && stderr.includes('drills need root on db1'), `with the key of site_login: ${code} ${stderr}`);
       await trust(pair, ['db2']);

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { PairReport } from '../../../../sites/status/pair-report.ts';
 import { built, gtm, untilServing, untilStandby, type Pair } from '../../../harness/sites/pair.ts';
-import { backToFirst, cfha, isRefused, stopServer } from '../../../harness/sites/tell.ts';
+import { backToFirst, operate, isRefused, stopServer } from '../../../harness/sites/tell.ts';
 import { addressOf } from '../../../harness/testbed/layout.ts';
 import { expect, waitUntil } from '../../../harness/waiting.ts';
 import { formatConfigCopy } from '../bootstrap/built-pair.ts';
@@ -22,9 +22,13 @@ export const writeAdminConfig = async (pair: Pair, more?: object): Promise<strin
   writeAdminFile(pair, 'global.yaml', await formatConfigCopy(pair, more));
 
 const askFromAdmin = async (pair: Pair, ...options: readonly string[]) =>
-  pair.on('admin', [built, 'sites', 'status', '--config', await writeAdminConfig(pair), ...options], {
+  pair.on('admin', [built, 'status', await writeAdminConfig(pair), ...options], {
     timeoutMs: 90_000,
   });
+
+/** Returns the findings of all conditions, except those that only say what a host cannot see. */
+const listFaults = ({ conditions }: PairReport) =>
+  conditions.flatMap(({ findings }) => findings).filter(({ answer, todo }) => answer !== 'unknown' || todo !== '');
 
 /**
  * Waits until the command has this exit code and reports exactly these problems, as `CODE on HOST`. Returns the report.
@@ -35,7 +39,7 @@ async function untilReported(pair: Pair, code: number, problems: readonly string
     const found = await askFromAdmin(pair, '--json');
     last = found.stdout + found.stderr;
     const report = JSON.parse(found.stdout) as PairReport;
-    const named = report.problems.map((one) => `${one.code} on ${one.node}`);
+    const named = listFaults(report).map((one) => `${one.code} on ${one.node ?? report.primary}`);
     return found.code === code && named.toSorted().join() === problems.toSorted().join() && report;
   };
   const report = await waitUntil(`exit code ${code} with [${problems.join(', ')}]`, fits, 180).catch((error: unknown) =>
@@ -70,23 +74,23 @@ export const statusCases: readonly Case[] = [
     manualSteps: '',
     play: async (pair) => {
       const healthy = await untilReported(pair, 0, []);
-      expect(healthy.serving.join() === 'db1' && healthy.todo.length === 0, 'db1 serves, and nothing is to do');
+      expect(healthy.primary === 'db1' && !healthy.has_todo, 'db1 serves, and nothing is to do');
       await waitUntil(
         'a site reports both',
-        async () => (await cfha(pair, 'db2', 'status --both').catch(() => '')).startsWith('writable   db1\n'),
+        async () => (await operate(pair, 'db2', 'status').catch(() => '')).includes('yes: db2 streams'),
         90,
       );
       const config = await copyConfig(pair);
-      const asked = await pair.on(gtm, ['env', 'CFHA_OWN_STATUS=1', 'cfha', 'sites', 'status', '--config', config]);
+      const asked = await pair.on(gtm, ['cfha', 'sites', 'status', '--json', '--config', config]);
       expect(asked.code === 2, 'a host that is asked as a site, but is none, asks no further host');
       const call = 'runuser -u nobody -- cfha sites status --record';
       await isRefused(pair, { node: 'db2', call, code: 2, says: 'needs root' });
       await whileStopped(pair, ['db2', 'cfha-global-watch'], () => untilReported(pair, 3, ['WATCH_STOPPED on db2']));
       await whileStopped(pair, ['db2', 'cfha-global-keeper'], () => untilReported(pair, 3, ['VOTERS_TOO_FEW on db2']));
       await whileStopped(pair, ['db5', 'cfha-global-keeper'], async () => {
-        const { problems } = await untilReported(pair, 3, ['WITNESS_SILENT on db1', 'WITNESS_SILENT on db2']);
+        const { warnings } = await untilReported(pair, 3, ['WITNESS_SILENT on db1', 'WITNESS_SILENT on db2']);
         expect(
-          problems.every(({ todo }) => todo.endsWith(addressOf('db5'))),
+          warnings.every(({ todo }) => todo.endsWith(addressOf('db5'))),
           'the remedy names the witness',
         );
       });
@@ -110,16 +114,13 @@ export const statusCases: readonly Case[] = [
       );
       await untilServing(pair, 'db1');
       await stopServer(pair, 'db1');
-      const { serving, todo } = await untilReported(pair, 3, [
+      const { primary, todo } = await untilReported(pair, 3, [
         'OTHER_SITE_SILENT on db2',
         'FAILBACK_PENDING on db2',
         'SERVER_STOPPED on db1',
       ]);
-      expect(
-        serving.join() === 'db2' && todo.join().includes('on db1: cfha sites rejoin on db1.'),
-        `to do: ${todo.join()}`,
-      );
-      pair.say(await cfha(pair, 'db1', 'rejoin --accept-loss --yes'));
+      expect(primary === 'db2' && /^cfha rejoin \S+global.yaml db1\./.test(todo), `to do: ${todo}`);
+      pair.say(await operate(pair, 'db1', 'rejoin db1 --accept-loss --yes'));
       await untilStandby(pair, 'db1');
       await backToFirst(pair);
       await untilReported(pair, 0, []);

@@ -1,4 +1,4 @@
-// Faults with which PostgreSQL still answers. Both sites, and the report of both, must name them.
+// Faults with which PostgreSQL still answers. Both sites must name them.
 import { sites, witnesses, type Pair } from '../../../harness/sites/pair.ts';
 import { thereAndBack } from '../../../harness/sites/tell.ts';
 import { dataDiskOf } from '../../../harness/testbed/disks/data-disk.ts';
@@ -21,11 +21,7 @@ async function untilPrinted(
 }
 
 async function untilAllSay(pair: Pair, code: number, text: RegExp): Promise<void> {
-  const calls = [
-    ...sites.map((node) => [node, 'cfha sites status'] as const),
-    ['db2', 'cfha sites status --both'] as const,
-  ];
-  await Promise.all(calls.map((call) => untilPrinted(pair, call, [code, text])));
+  await Promise.all(sites.map((node) => untilPrinted(pair, [node, 'cfha status'], [code, text])));
 }
 
 const untilHealthy = (pair: Pair) => untilAllSay(pair, 0, /Writable: +yes, at db1[^]*Failover works: +yes/);
@@ -54,7 +50,7 @@ export const verdictCases: readonly Case[] = [
       await untilHealthy(pair);
       await whileWithoutLease(pair, async () => {
         await untilAllSay(pair, 4, /Writable: +no: .*no lease/);
-        await untilPrinted(pair, ['db2', 'env CFHA_OWN_STATUS=1 cfha sites status'], [4, /GATE_CLOSED/]);
+        await untilPrinted(pair, ['db2', 'cfha sites status --json'], [4, /"isOtherShut":true/]);
       });
       const disk = dataDiskOf(pair.testbed, 'db1');
       await whileStopped(pair, ['db2', 'cfha-global-watch'], async () => {
@@ -80,7 +76,7 @@ export const verdictCases: readonly Case[] = [
     play: async (pair) => {
       await remountRecords(pair, 'ro');
       await untilAllSay(pair, 3, /Failover works: +no: .*cannot record a vote/)
-        .then(() => untilPrinted(pair, ['db2', 'cfha sites verify --static'], [1, /cannot record a vote/]))
+        .then(() => untilPrinted(pair, ['db2', 'cfha verify --static'], [1, /cannot record a vote/]))
         .finally(() => remountRecords(pair, 'rw'));
       await ask(pair, 'db2', 'select pg_wal_replay_pause()');
       await untilAllSay(pair, 3, /To do: +select pg_wal_replay_resume\(\), on db2/).finally(() =>

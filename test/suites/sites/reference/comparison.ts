@@ -1,6 +1,6 @@
 // The same faults for the reference's rules and for ours, side by side.
 import { service, type Check, type Pair } from '../../../harness/sites/pair.ts';
-import { cfha, cutLine, freeze, mendLine, thaw } from '../../../harness/sites/tell.ts';
+import { operate, cutLine, freeze, mendLine, thaw } from '../../../harness/sites/tell.ts';
 import { addressOf } from '../../../harness/testbed/layout.ts';
 import { sleep } from '../../../harness/testbed/processes.ts';
 import { waitUntil } from '../../../harness/waiting.ts';
@@ -72,11 +72,11 @@ export async function settle(pair: Pair): Promise<void> {
     here: { server: string; gate: string };
   };
   if (status.here.server === 'primary' && status.here.gate === 'open') return;
-  await cfha(pair, 'db1', 'rejoin --accept-loss --yes');
+  await operate(pair, 'db1', 'rejoin db1 --accept-loss --yes');
   await waitUntil(
     'switchover',
     () =>
-      cfha(pair, 'db1', 'switchover --yes').then(
+      operate(pair, 'db1', 'switchover --yes').then(
         () => true,
         () => false,
       ),

@@ -1,8 +1,7 @@
 // A region as a site. Each case has a testbed of its own, and each of its stories has a client that writes through the
 // traffic manager.
-import type { PairStatus } from '../../../../sites/rules/pair-status.ts';
 import type { PairReport } from '../../../../sites/status/pair-report.ts';
-import { built, statusOf, type Pair } from '../../../harness/sites/pair.ts';
+import { built, statusOf, type Pair, type Status } from '../../../harness/sites/pair.ts';
 import { isRefused } from '../../../harness/sites/tell.ts';
 import type { Case } from '../../../harness/suite/case.ts';
 import type { Testbed } from '../../../harness/testbed/testbed.ts';
@@ -14,17 +13,18 @@ import { warnOfRejoin } from '../../../../sites/rules/loss/rejoin-warning.ts';
 /** For a slow machine. The clients' gap has limits of its own. */
 const patienceSeconds = 400;
 
-const readStatus = async (pair: Pair, node: string) => (await statusOf(pair, node)) as PairStatus | undefined;
+/** On a node of a region, a command without this file means the region. */
+const file = '/etc/cfha/global.yaml';
 
 async function run(pair: Pair, node: string, command: string): Promise<void> {
   pair.say(`${node}# cfha ${command}\n${await pair.sh(node, `cfha ${command} 2>&1`, { timeoutMs: 900_000 })}`);
 }
 
 /** Waits until one of the nodes accepts clients. Returns that node and its epoch. */
-function untilServing(pair: Pair, nodes: readonly string[]): Promise<PairStatus['here']> {
+function untilServing(pair: Pair, nodes: readonly string[]): Promise<Status['here']> {
   const findServing = async () => {
     for (const node of nodes) {
-      const status = await readStatus(pair, node);
+      const status = await statusOf(pair, node);
       if (status?.writable === 'here') return status.here;
     }
     return undefined;
@@ -36,10 +36,10 @@ function untilServing(pair: Pair, nodes: readonly string[]): Promise<PairStatus[
 async function untilHealthy(pair: Pair): Promise<void> {
   const isHealthy = ({ code, stdout }: { code: number; stdout: string }) => {
     if (code !== 3) return code === 0;
-    const { problems } = JSON.parse(stdout) as PairReport;
-    return problems.map((one) => one.code).join() === 'FAILBACK_PENDING';
+    const { problems, warnings } = JSON.parse(stdout) as PairReport;
+    return [...problems, ...warnings].map((one) => one.code).join() === 'FAILBACK_PENDING';
   };
-  const ask = () => pair.on('db2', ['cfha', 'sites', 'status', '--both', '--json']);
+  const ask = () => pair.on('db2', ['cfha', 'status', file, '--json']);
   await untilFits('all hosts report a healthy pair', ask, isHealthy);
 }
 
@@ -62,10 +62,10 @@ async function tell(pair: Pair, story: Story, work: () => Promise<void>): Promis
  * The other site may have received WAL that the region's new primary lacks. That site's status then advises a rejoin.
  */
 async function followAgain(pair: Pair, node: string): Promise<void> {
-  const follows = async () => (await readStatus(pair, node))?.code === 0;
+  const follows = async () => (await statusOf(pair, node))?.code === 0;
   if (await waitUntil('', follows, 30).catch(() => false)) return;
-  const { todo = '' } = (await readStatus(pair, node)) ?? {};
-  if (todo.startsWith('cfha sites rejoin')) await run(pair, node, 'sites rejoin --accept-loss --yes');
+  const { todo = '' } = (await statusOf(pair, node)) ?? {};
+  if (todo.includes('cfha rejoin')) await run(pair, node, `rejoin ${file} ${node} --accept-loss --yes`);
 }
 
 /** The primary of the serving region loses its power. The other site stays a standby, and the epoch stays the same. */
@@ -73,7 +73,7 @@ async function failOverLocally(pair: Pair, nodes: readonly string[], follower: s
   const before = await untilServing(pair, nodes);
   await untilRegionHealthy(pair, before.host);
   await tell(pair, { name: `a failover within the region of ${before.host}`, lossless: true }, async () => {
-    const isNotPromoted = () => readStatus(pair, follower).then((status) => status && status.here.server !== 'primary');
+    const isNotPromoted = () => statusOf(pair, follower).then((status) => status && status.here.server !== 'primary');
     const after = await staysWhile(`${follower} is not promoted`, isNotPromoted, async () => {
       await pair.testbed.power('off', before.host);
       return untilServing(
@@ -101,12 +101,12 @@ async function loseFirstSite(pair: Pair, gap: number): Promise<void> {
 async function returnFirstSite(pair: Pair): Promise<void> {
   await Promise.all(firstNodes.map((node) => pair.testbed.power('on', node)));
   const waits = async (node: string) => {
-    const { here, todo } = (await readStatus(pair, node)) ?? {};
+    const { here, todo } = (await statusOf(pair, node)) ?? {};
     expect(here?.server !== 'primary', `${node} has been promoted`);
     return (
       here?.server === 'standby' &&
       here.region?.role === 'waiting' &&
-      todo === warnOfRejoin(`cfha sites rejoin on ${node}`)
+      todo === warnOfRejoin(`cfha rejoin ${file} ${node}, on ${node}`)
     );
   };
   for (const node of firstNodes) await waitUntil(`${node} advises a rejoin`, () => waits(node), patienceSeconds);
@@ -122,10 +122,10 @@ async function refuseCommandsOfPrimaries(pair: Pair): Promise<void> {
 
 async function switchBack(pair: Pair): Promise<void> {
   await tell(pair, { name: 'the first site rejoins, and takes over again', lossless: true }, async () => {
-    await run(pair, 'db1', 'sites rejoin --accept-loss --yes');
+    await run(pair, 'db1', `rejoin ${file} db1 --accept-loss --yes`);
     await untilHealthy(pair);
     await refuseCommandsOfPrimaries(pair);
-    await run(pair, 'db4', 'sites switchover --yes');
+    await run(pair, 'db4', `switchover ${file} --to db4 --yes`);
     await untilServing(pair, ['db4']);
     await pair.sh('db4', '! cibadmin --query | grep cfha-site-switchover');
   });
@@ -135,10 +135,10 @@ async function switchBack(pair: Pair): Promise<void> {
 async function switchThereAndBack(pair: Pair): Promise<void> {
   await untilRegionHealthy(pair, 'db1');
   await tell(pair, { name: 'a switchover to the second site, and back', lossless: true }, async () => {
-    await run(pair, 'db2', 'sites switchover --yes');
+    await run(pair, 'db2', `switchover ${file} --to db2 --yes`);
     await untilServing(pair, ['db2']);
     await untilHealthy(pair);
-    await run(pair, 'db1', 'sites switchover --yes');
+    await run(pair, 'db1', `switchover ${file} --to db1 --yes`);
     await untilServing(pair, ['db1']);
   });
   await untilHealthy(pair);
@@ -158,7 +158,7 @@ async function isolateFirstSite(pair: Pair): Promise<void> {
     for (const node of firstNodes)
       await waitUntil(
         `${node} has stopped`,
-        async () => (await readStatus(pair, node))?.here.server === 'stopped',
+        async () => (await statusOf(pair, node))?.here.server === 'stopped',
         patienceSeconds,
       );
   });
@@ -180,11 +180,11 @@ async function refuseCommandsOfServers(pair: Pair): Promise<void> {
   const { host } = await untilServing(pair, firstNodes);
   const node = host === 'db1' ? 'db4' : 'db1';
   const refusals = [
-    ['sites switchover --yes', 'Within the region, use cfha switchover'],
-    ['sites failover --yes --accept-loss', 'Within the region, use cfha switchover'],
-    ['sites rejoin --accept-loss --yes', 'db2 is a standby'],
+    [`switchover ${file} --to ${node} --yes`, 'Within the region, use cfha switchover'],
+    [`failover ${file} --to ${node} --yes --accept-loss all`, 'Within the region, use cfha switchover'],
+    [`rejoin ${file} ${node} --accept-loss --yes`, 'db2 is a standby'],
     ['sites primary-initialize', 'does not work on a region'],
-    ['sites verify --static', 'a site is a region'],
+    [`verify ${file} --static`, 'a site is a region'],
   ] as const;
   for (const [call, says] of refusals) await isRefused(pair, { node, call: `cfha ${call}`, code: 2, says });
   await untilNoDrift(pair, 'dc1');
@@ -218,7 +218,7 @@ export const regionCases: readonly Case<Testbed>[] = [
     play: async (testbed) => {
       const pair = await buildPair(testbed, 'server');
       await untilServing(pair, firstNodes);
-      await run(pair, 'db2', 'sites rejoin --clone --accept-loss --yes');
+      await run(pair, 'db2', `rejoin ${file} db2 --clone --accept-loss --yes`);
       await untilHealthy(pair);
       await refuseCommandsOfServers(pair);
       await failOverLocally(pair, firstNodes, 'db2');
@@ -239,12 +239,12 @@ export const regionCases: readonly Case<Testbed>[] = [
     play: async (testbed) => {
       const pair = await buildPair(testbed, 'region');
       await untilServing(pair, firstNodes);
-      await run(pair, 'db2', 'sites rejoin --accept-loss --yes');
+      await run(pair, 'db2', `rejoin ${file} db2 --accept-loss --yes`);
       await untilHealthy(pair);
       await failOverLocally(pair, firstNodes, 'db2');
       await loseFirstSite(pair, 15);
       await returnFirstSite(pair);
-      await run(pair, 'db1', 'sites rejoin --accept-loss --yes');
+      await run(pair, 'db1', `rejoin ${file} db1 --accept-loss --yes`);
       await failOverLocally(pair, listSecondNodes(pair), 'db1');
       await untilNoDrift(pair, 'dc2');
       await switchBack(pair);

@@ -1,7 +1,7 @@
 // A healthy primary keeps its clients, a site that cannot serve is replaced, and a standby returns by the cheapest way.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { data, sites, untilServing, untilStandby, type Pair, type SiteNode } from '../../../harness/sites/pair.ts';
-import { backToFirst, cfha, serverStopped, stopServer } from '../../../harness/sites/tell.ts';
+import { backToFirst, cfha, operate, serverStopped, stopServer } from '../../../harness/sites/tell.ts';
 import { dataDiskOf } from '../../../harness/testbed/disks/data-disk.ts';
 import { expect } from '../../../harness/waiting.ts';
 import { ask } from '../bootstrap/stage.ts';
@@ -51,7 +51,7 @@ const restarts: Case = {
     await untilLogged(pair, 'db1', 'The gate is closed: .*stopped');
     await untilServing(pair, 'db1');
     await serverStopped(pair, 'db2');
-    const said = await cfha(pair, 'db2', 'rejoin --accept-loss --yes');
+    const said = await operate(pair, 'db2', 'rejoin db2 --accept-loss --yes');
     expect(!/Rewinding|Taking a base backup/.test(said), `a start was not enough:\n${said}`);
   },
 };
@@ -69,7 +69,7 @@ const removedWal: Case = {
     await untilSucceeds(pair, 'db1', `${recycle}; test ! -e ${data}/pg_wal/${needed}`);
     for (const name of limits) await ask(pair, 'db1', `alter system reset ${name}`);
     await ask(pair, 'db1', 'select pg_reload_conf()');
-    const said = await cfha(pair, 'db2', 'rejoin --accept-loss --yes');
+    const said = await operate(pair, 'db2', 'rejoin db2 --accept-loss --yes');
     expect(said.includes('Taking a base backup'), said);
   },
 };

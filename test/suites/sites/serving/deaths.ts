@@ -5,7 +5,7 @@ import { readState } from '../../../../sites/site/saved-state.ts';
 import { nodeFiles } from '../../../harness/testbed/layout.ts';
 import { between, seeded } from '../../../harness/random.ts';
 import { data, sites, statusOf, untilStandby, type Pair, type SiteNode } from '../../../harness/sites/pair.ts';
-import { backToFirst, cfha } from '../../../harness/sites/tell.ts';
+import { backToFirst, operate } from '../../../harness/sites/tell.ts';
 import { readOptions } from '../../../harness/suite/options.ts';
 import { sleep } from '../../../harness/testbed/processes.ts';
 import { expect, waitUntil } from '../../../harness/waiting.ts';
@@ -45,7 +45,7 @@ async function playRound(pair: Pair, [node, script]: (typeof steps)[number], kil
   await Promise.all(sites.map((site) => pair.sh(site, `: >${log}; ${forgetCrashes}`)));
   await untilStandby(pair, 'db2');
   const reached = pair.sh(node, `until ${script}; do sleep 0.01; done`, { timeoutMs: 90_000 });
-  await pair.sh('db2', 'systemd-run --quiet --collect --unit=doomed cfha sites switchover --yes');
+  await pair.sh('db2', 'systemd-run --quiet --collect --unit=doomed cfha switchover --to db2 --yes');
   await reached;
   await kill();
   const first = await untilAnyServes(pair);
@@ -54,7 +54,7 @@ async function playRound(pair: Pair, [node, script]: (typeof steps)[number], kil
   const serving = await untilAnyServes(pair);
   pair.say(`   ${first} serves, and after its crash ${serving}`);
   const other = serving === 'db1' ? 'db2' : 'db1';
-  await cfha(pair, other, 'rejoin --accept-loss --yes');
+  await operate(pair, other, `rejoin ${other} --accept-loss --yes`);
   await untilStandby(pair, other);
   if (serving === 'db2') await backToFirst(pair);
 }

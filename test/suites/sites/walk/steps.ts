@@ -18,8 +18,10 @@ const passfile = passfilePath({ home });
 
 /** Runs `cfha sites COMMAND`, which must succeed. Returns its output. */
 async function run(pair: Pair, node: string, command: string): Promise<string> {
-  const printed = await pair.sh(node, `cfha sites ${command} 2>&1`, slowly);
-  pair.say(`${node}$ cfha sites ${command}\n${printed}`);
+  const isPlainVerb = /^(switchover|failover|rejoin|verify)\b/.test(command);
+  const line = isPlainVerb ? `cfha ${command}` : `cfha sites ${command}`;
+  const printed = await pair.sh(node, `${line} 2>&1`, slowly);
+  pair.say(`${node}$ ${line}\n${printed}`);
   return printed;
 }
 
@@ -36,7 +38,9 @@ async function untilSucceeds(pair: Pair, node: string, script: string): Promise<
 const untilStopped = (pair: Pair, node: SiteNode) => untilSucceeds(pair, node, `test ! -e ${data}/postmaster.pid`);
 
 async function rewind(pair: Pair, node: SiteNode): Promise<void> {
-  const kept = /Rewinding to .* is preserved in (\S+)/.exec(await run(pair, node, 'rejoin --accept-loss --yes'))?.[1];
+  const kept = /Rewinding to .* is preserved in (\S+)/.exec(
+    await run(pair, node, `rejoin ${node} --accept-loss --yes`),
+  )?.[1];
   expect(kept !== undefined, `${node} was not rewound`);
   await pair.sh(node, `ls ${kept}/0*`);
 }
@@ -99,12 +103,12 @@ const failback: Step<Pair> = {
 
 const verify: Step<Pair> = {
   name: 'verify plays a switchover and its way back, and leaves nothing behind',
-  covers: ['sites verify --yes', 'sites verify --plan'],
+  covers: ['pair verify --yes', 'pair verify --plan'],
   play: async (pair) => {
     await trust(pair, [gtm]);
     await pair.sh(gtm, `umask 077; cat >${clientPassfile}`, { input: await pair.sh('db1', `cat ${passfile}`) });
-    const command = `verify --config ${await copyConfig(pair)}`;
-    await untilSucceeds(pair, gtm, `cfha sites ${command} --static`);
+    const command = `verify ${await copyConfig(pair)}`;
+    await untilSucceeds(pair, gtm, `cfha ${command} --static`);
     await expectPlan(pair, gtm, [`${command} --only switchover`, /switchover: breaks/]);
     await run(pair, gtm, `${command} --yes --only switchover --max-gap 600s`);
     await nothingLeft(pair);
@@ -144,7 +148,7 @@ const reinstall: Step<Pair> = {
 
 const takeover: Step<Pair> = {
   name: 'the second site replaces an isolated primary, which check-start leaves stopped and rejoin rewinds',
-  covers: ['sites check-start', 'sites rejoin', 'sites rejoin --plan'],
+  covers: ['sites check-start', 'pair rejoin', 'pair rejoin --plan'],
   play: async (pair) => {
     await pair.testbed.net('cut', 'db1');
     await addAbandonedRow(pair, 'db1');
@@ -154,7 +158,7 @@ const takeover: Step<Pair> = {
     await untilStopped(pair, 'db1');
     await run(pair, 'db1', 'check-start');
     await pair.sh('db1', `test ! -e ${data}/postmaster.pid`);
-    await expectPlan(pair, 'db1', ['rejoin --json', /^{"event":"plan".*\d bytes of WAL after/]);
+    await expectPlan(pair, 'db1', ['rejoin db1 --json', /^{"event":"plan".*\d bytes of WAL after/]);
     await rewind(pair, 'db1');
     await expectPrimary(pair, 'db2');
   },
@@ -162,11 +166,11 @@ const takeover: Step<Pair> = {
 
 const failover: Step<Pair> = {
   name: 'failover promotes the first site, and check-access stops the second when it returns as a primary',
-  covers: ['sites failover', 'sites failover --plan', 'sites check-access'],
+  covers: ['pair failover', 'pair failover --plan', 'sites check-access'],
   play: async (pair) => {
     await pair.sh('db2', `systemctl stop cfha-global-watch ${pair.service}`);
-    await expectPlan(pair, 'db1', ['failover', /The WAL of db1 ends at \w+\//]);
-    await run(pair, 'db1', 'failover --yes');
+    await expectPlan(pair, 'db1', ['failover --to db1', /The WAL of db1 ends at \w+\//]);
+    await run(pair, 'db1', 'failover --to db1 --yes');
     await addRow(pair, 'db1');
     await pair.sh('db2', `systemctl start ${pair.service}`);
     await pair.sh('db2', 'nft flush ruleset');
@@ -179,9 +183,9 @@ const failover: Step<Pair> = {
 
 const clone: Step<Pair> = {
   name: 'rejoin --clone replaces the diverged data of the second site',
-  covers: ['sites rejoin --clone'],
+  covers: ['pair rejoin --clone'],
   play: async (pair) => {
-    const printed = await run(pair, 'db2', 'rejoin --clone --accept-loss --yes');
+    const printed = await run(pair, 'db2', 'rejoin db2 --clone --accept-loss --yes');
     expect(printed.includes('Taking a base backup'), 'db2 was not cloned');
     const [, kept = '/none'] = /is preserved in (\S+)/.exec(printed) ?? [];
     await pair.sh('db2', `ls ${kept}/0000*`);
@@ -192,7 +196,7 @@ const clone: Step<Pair> = {
 
 const switchover: Step<Pair> = {
   name: 'switchover promotes the clone, and check-start starts the first site as its standby',
-  covers: ['sites switchover', 'sites switchover --plan', 'sites check-start'],
+  covers: ['pair switchover', 'pair switchover --plan', 'sites check-start'],
   play: async (pair) => {
     await expectPlan(pair, 'db2', ['switchover', /\d bytes behind/]);
     await run(pair, 'db2', 'switchover --yes');
@@ -205,19 +209,17 @@ const switchover: Step<Pair> = {
 
 const confirmOff: Step<Pair> = {
   name: 'confirm-off promotes the first site after the second has lost its power',
-  covers: ['sites confirm-off', 'sites confirm-off --plan'],
+  covers: ['pair confirm-off', 'pair confirm-off --plan'],
   play: async (pair) => {
     await pair.testbed.power('off', 'db2');
     // The command refuses until the lease of db2 has ended.
-    await expectPlanOnHosts(pair, /^1\. /m, () =>
-      untilSucceeds(pair, 'db1', 'cfha sites confirm-off db2 --plan --yes'),
-    );
+    await expectPlanOnHosts(pair, /^1\. /m, () => untilSucceeds(pair, 'db1', 'cfha confirm-off db2 --plan --yes'));
     await pair.sh('db1', `test -e ${data}/standby.signal`);
-    await untilSucceeds(pair, 'db1', 'cfha sites confirm-off db2 --yes');
+    await untilSucceeds(pair, 'db1', 'cfha confirm-off db2 --yes');
     await addRow(pair, 'db1');
     await pair.testbed.power('on', 'db2');
     await untilBootCheckRefuses(pair, 'db2');
-    await run(pair, 'db2', 'rejoin --accept-loss --yes');
+    await run(pair, 'db2', 'rejoin db2 --accept-loss --yes');
     await expectPrimary(pair, 'db1');
   },
 };

@@ -94,7 +94,7 @@ async function upgradeAndTakeOver(testbed: Testbed): Promise<void> {
 async function pauseAndFailOver(pair: Pair): Promise<void> {
   await expectCall(pair, 'pause sites.yaml --for 1h --why "new switch" --yes', { says: 'the pair is paused until' });
   await expectCall(pair, 'status sites.yaml', { code: 3 });
-  await expectCall(pair, 'sites status --config sites.yaml', { code: 3, says: 'SITE_PAUSED' });
+  await expectCall(pair, 'status sites.yaml --verbose', { code: 3, says: 'SITE_PAUSED' });
   await expectCall(pair, 'status sites.yaml ./sites.yaml', { code: 3, says: 'primary db1' });
   await expectCall(pair, 'update sites.yaml --yes', { code: 2, says: 'is paused' });
   await stopServer(pair, 'db1');
@@ -145,7 +145,7 @@ async function operateFromWorkstation(testbed: Testbed): Promise<void> {
   await pauseAndFailOver(pair);
   await pauseOnSite(pair);
   await updateDespiteFailure(pair);
-  await expectCall(pair, 'sites verify --config sites.yaml --only switchover --plan');
+  await expectCall(pair, 'verify sites.yaml --only switchover --plan');
   await loseFirstSite(pair);
   await expectWatchedStatus(pair);
 }

@@ -12,18 +12,17 @@ const runByServers: Readonly<Record<string, string>> = {
   'wal restore': 'backup restore-region',
   watcher: 'cleanup', // of the failure that the watcher has reported
   'sites archive-wal': 'sites prune',
-  'sites watch': 'sites switchover',
-  'sites guard': 'sites switchover',
-  'sites storage': 'sites switchover',
-  'sites auto-rejoin': 'sites rejoin', // the watch starts it in the gate's case "a primary without a lease"
-  'sites keeper': 'sites switchover',
-  'sites witness run': 'sites failover',
 };
 
-/** Options that remove or replace data which the plain command keeps. */
+/** Options that remove or replace data which the plain command keeps. `pair VERB`: that verb on a pair. */
 const variants = [
   'rejoin --clone',
-  'sites rejoin --clone',
+  'pair switchover',
+  'pair failover',
+  'pair confirm-off',
+  'pair rejoin',
+  'pair rejoin --clone',
+  'pair verify',
   'unlock --accept-loss',
   'upgrade-postgres --back',
   'upgrade-postgres --accept',

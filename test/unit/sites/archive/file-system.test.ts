@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from '@jest/globals';
-import { addRenameFallback } from '../../../../sites/archive/file-system.ts';
+import { addRenameFallback } from '../../../../sites/commands/wal-archive.ts';
 import { archiveFile } from '../../../../wal/archive.ts';
 import { nodeFileSystem } from '../../../../wal/disk.ts';
 import { fault, first, place, remove, segment, type Place } from '../../wal/archive-of.ts';

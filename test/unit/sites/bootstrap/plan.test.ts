@@ -73,8 +73,11 @@ describe('the goals of a pair', () => {
   it.each([
     [undefined, {}],
     ['the standby cannot take over yet', { followedEpoch: 0 }],
-    ['cfha sites status does not answer', { status: undefined }],
-    ['a witness does not answer', { status: { ...asStandby.status, witnesses: { answer: 2, of: 3 } } }],
+    ['the site reports no status', { status: undefined }],
+    [
+      'a witness does not answer',
+      { status: { ...asStandby.status, witnesses: { answer: 2, of: 3, needed: 2, epoch: 1 } } },
+    ],
     ['the packet filter (gate) of the standby is open', { status: asPrimary.status }],
   ])('find this obstacle to health: %s', (problem, db2) => {
     expect(findOpenGoal('pair/healthy', builtFacts(context, { db2 }))?.lacks[0]).toBe(problem && `db2: ${problem}`);

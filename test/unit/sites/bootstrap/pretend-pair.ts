@@ -9,6 +9,8 @@ import type { MemberFacts, PairFacts } from '../../../../sites/bootstrap/facts.t
 import { parseSitesFile } from '../../../../sites/bootstrap/sites-file.ts';
 import { configFile } from '../../../../sites/config/site-name.ts';
 import { aContext } from '../../bootstrap/pretend-hosts.ts';
+import { aPrimary, aStandby } from '../pretend-sites.ts';
+import { reportFacts } from '../simulated-administrator.ts';
 
 export const aSitesFile = {
   pair: 'global',
@@ -79,12 +81,12 @@ export const bareFacts = (context: PairContext): PairFacts => collectFacts(conte
 
 export const asPrimary = {
   server: { state: 'primary', roles: {}, attributes: {}, databases: {}, locales: {} },
-  status: { here: { gate: 'open', epoch: 1 }, witnesses: { answer: 3, of: 3 }, todo: 'nothing' },
+  status: reportFacts(aPrimary),
   startsAsStandby: false,
 } as const;
 export const asStandby = {
   server: { state: 'standby' },
-  status: { ...asPrimary.status, here: { gate: 'closed', epoch: 0 } },
+  status: reportFacts(aStandby),
   startsAsStandby: true,
 } as const;
 export const asNewMachine = bareHost;

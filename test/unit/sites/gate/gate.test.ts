@@ -58,9 +58,8 @@ it.each([0, 5])('a removal stops the guard only when that raises no barrier; the
     return Promise.resolve({ code: argv[1] === 'stop' ? code : 0, stdout: '', stderr: '' });
   };
   await removeGuardAndBarrier(exec, (path) => void done.push(`remove ${path}`));
-  expect(done.slice(0, 4)).toEqual([
+  expect(done.slice(0, 3)).toEqual([
     'remove /run/systemd/system/cfha-global-guard.service',
-    'remove /run/systemd/system/cfha-global-guard.service.d/stop.conf',
     'systemctl daemon-reload',
     'systemctl stop cfha-global-guard.service',
   ]);

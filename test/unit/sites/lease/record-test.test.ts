@@ -15,7 +15,7 @@ it('confirms a write, leaves no file, and grants no ordinary read', async () => 
   expect([works, await ask(''), readdirSync(folder)]).toEqual([true, false, ['good']]);
 });
 
-it('denies a write that fails, and still differs from a voter of an earlier release', async () => {
+it('denies a write that fails, and tells that it knows the test', async () => {
   writeFileSync(`${folder}/bad`, '');
   mkdirSync(`${folder}/bad.test`);
   const ask = createRecordTest(`${folder}/bad`, () => undefined);

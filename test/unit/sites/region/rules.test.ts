@@ -6,23 +6,22 @@ import {
   emptyVoterRecord,
   type LeaseRequest,
 } from '../../../../sites/lease/voter.ts';
-import { selectNextAction } from '../../../../sites/rules/advice/next-action.ts';
-import { listRegionHints } from '../../../../sites/rules/advice/region.ts';
 import { findSituation } from '../../../../sites/rules/classification.ts';
 import type { Facts } from '../../../../sites/rules/facts.ts';
-import { calculateLagBytes, summarizePairStatus } from '../../../../sites/rules/pair-status.ts';
+import { judgeSite, unmeasured } from '../pretend-status.ts';
+import { calculateLagBytes } from '../../../../sites/rules/loss/lag.ts';
 import { selectRepresentativeAnswer, continueRegionEpoch } from '../../../../sites/rules/region.ts';
 import { findFailoverObstacle, findSwitchoverObstacle, planRejoin } from '../../../../sites/rules/role-change.ts';
 import { decideSiteSteps } from '../../../../sites/rules/situations.ts';
 import { combineSiteReports } from '../../../../sites/status/pair-report.ts';
-import { parseStatus } from '../../../../sites/status/status-json.ts';
+import { formatStatusJson, parseStatus } from '../../../../sites/status/status-json.ts';
 import { allSay, aPrimary, aPromotedNode, aStandby, aStandbyNode, silent } from '../pretend-sites.ts';
 import { rejoinWarning } from '../../../../sites/rules/loss/rejoin-warning.ts';
 
 const expired = { epoch: 1, holder: 'first', renewed: true, waitMs: 0 } as const;
 const aServer = { answers: true, inRecovery: true, timeline: 1, systemId: '7', position: 100n } as const;
 const summarize = (facts: Facts) =>
-  summarizePairStatus(facts, { here: undefined, there: undefined, lag: undefined, seconds: undefined });
+  judgeSite(facts, { here: undefined, there: undefined, lag: undefined, seconds: undefined });
 
 describe('the answer of a region', () => {
   const [primary, ahead, later] = [{ inRecovery: false }, { position: 200n }, { timeline: 2 }].map((more) => ({
@@ -84,7 +83,10 @@ describe('a failover within a region', () => {
       way: 'rewind',
     });
     expect(calculateLagBytes(behind, { here: 100n, sent: undefined })).toBeUndefined();
-    expect(summarize(behind)).toMatchObject({ code: 3, todo: expect.stringMatching(/^cfha sites rejoin on db2/) });
+    expect(summarize(behind)).toMatchObject({
+      code: 3,
+      todo: expect.stringMatching(/^if this stays: cfha rejoin db2, on db2/),
+    });
   });
 });
 
@@ -159,7 +161,7 @@ describe('a primary without an epoch, beside a region with a standby on a later 
   const refuse = (facts: Facts, acceptLoss: boolean) => findFailoverObstacle(facts, { received: 100n, acceptLoss });
 
   it('gets the next epoch only with consent', () => {
-    expect(summarize(blocked).todo).toMatch(/^cfha sites failover on db1/);
+    expect(summarize(blocked).todo).toMatch(/^cfha failover --to db1, on db1/);
     expect(refuse(blocked, false)).toMatch(/later timeline than db1: compare both databases. --accept-loss/);
     expect(refuse(blocked, true)).toBeUndefined();
   });
@@ -167,7 +169,7 @@ describe('a primary without an epoch, beside a region with a standby on a later 
   it('is the only case in which consent overrides a later timeline', () => {
     const standby: Facts = { ...blocked, server: 'standby', startsAs: 'standby' };
     expect(refuse(standby, true)).toContain('stop PostgreSQL on all nodes there');
-    expect(refuse({ ...standby, isOtherRegion: false }, true)).toContain('run cfha sites failover there');
+    expect(refuse({ ...standby, isOtherRegion: false }, true)).toContain('run cfha failover --to db2 there');
   });
 });
 
@@ -182,10 +184,13 @@ describe('the commands on a standby within the primary site', () => {
 
   it('report a healthy pair while another node renews the lease', () => {
     const status = summarize(node);
-    expect(status).toMatchObject({ writable: 'in this region', code: 0, todo: 'nothing', here: { host: 'db4' } });
-    expect(parseStatus(JSON.stringify(status))?.here.region).toEqual({ name: 'db1', role: 'leading' });
-    expect(summarize({ ...node, other: silent })).toMatchObject({ code: 3, todo: expect.stringContaining('--both') });
-    expect(summarize({ ...node, reports: allSay(expired) })).toMatchObject({ writable: 'nowhere', code: 4 });
+    expect(status).toMatchObject({ evidence: { admits: 'peer' }, code: 0, todo: 'nothing', here: { host: 'db4' } });
+    expect(parseStatus(formatStatusJson(status).json)?.here.region).toEqual({ name: 'db1', role: 'leading' });
+    expect(summarize({ ...node, other: silent })).toMatchObject({
+      code: 3,
+      todo: expect.stringContaining('find out why db2 does not answer'),
+    });
+    expect(summarize({ ...node, reports: allSay(expired) })).toMatchObject({ writable: false, code: 4 });
   });
 
   it('do not report an outage if only the primary’s status is missing', () => {
@@ -199,9 +204,9 @@ describe('the commands on a standby within the primary site', () => {
 
 describe('a region that does not follow the primary site', () => {
   const waiting = aStandbyNode('second', 'waiting');
-  const rejoin = `cfha sites rejoin on db4. ${rejoinWarning}`;
+  const rejoin = `cfha rejoin /etc/cfha/global.yaml db4, on db4. ${rejoinWarning}`;
 
-  it('is advised to rejoin', () => expect(selectNextAction(waiting, { lag: 0n })?.sentence).toBe(rejoin));
+  it('is advised to rejoin', () => expect(summarize(waiting).todo).toBe(rejoin));
 
   it.each<[string, Partial<Facts>]>([
     ['the other site is a standby', { other: aServer }],
@@ -210,7 +215,7 @@ describe('a region that does not follow the primary site', () => {
     ['this node is a primary', { server: 'primary' }],
     ['the region follows already', aStandbyNode('second', 'following')],
   ])('is not advised to rejoin if %s', (_name, change) => {
-    expect(listRegionHints({ ...waiting, ...change }).find(([applies]) => applies)?.[1]).not.toBe(rejoin);
+    expect(judgeSite({ ...waiting, ...change }, { ...unmeasured, lag: 0n }).todo).not.toBe(rejoin);
   });
 });
 

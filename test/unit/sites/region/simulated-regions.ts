@@ -1,14 +1,14 @@
 // The histories of a simulated pair with regions: Pacemaker, the faults, and an administrator who follows the advice of
-// `cfha sites status`.
+// `cfha status`.
 import { findOtherSite, siteNames, type SiteName } from '../../../../sites/config/site-name.ts';
 import { calculateNextEpoch } from '../../../../sites/lease/majority.ts';
 import { buildRestartedVoter } from '../../../../sites/lease/voter.ts';
 import type { Facts } from '../../../../sites/rules/facts.ts';
-import { summarizePairStatus } from '../../../../sites/rules/pair-status.ts';
+import type { SiteView } from '../../../../sites/status/judge/site-view.ts';
 import { findSwitchoverObstacle, planRejoin } from '../../../../sites/rules/role-change.ts';
 import { planEpochAcquisition } from '../../../../sites/rules/steps/shared.ts';
 import { between, chance, pick } from '../../../harness/random.ts';
-import { permitsFailover } from '../simulated-administrator.ts';
+import { permitsFailover, readAdvice, reportFacts } from '../simulated-administrator.ts';
 import {
   RegionWorld,
   rules,
@@ -44,7 +44,7 @@ export function playRegions(
 
 type Command = 'rejoin' | 'switchover' | 'failover' | 'start';
 
-class RegionHistory extends RegionWorld {
+export class RegionHistory extends RegionWorld {
   begin(local: boolean): void {
     for (const site of siteNames) this.go(eternal, this.runPacemaker(site));
     if (local) this.loss = 0;
@@ -150,10 +150,11 @@ class RegionHistory extends RegionWorld {
   private *administer(): Process {
     for (;;) {
       yield this.now < faultsMs ? between(this.random, 1000, 15_000) : 1000;
-      for (const host of this.allHosts.filter(({ on }) => on)) {
-        const advice = this.readAdvice(host, yield* this.look(host));
-        if (advice !== undefined) yield* this.runAndWait(...advice);
-      }
+      const views: SiteView[] = [];
+      for (const host of this.allHosts.filter(({ on }) => on)) views.push(reportFacts(yield* this.look(host)));
+      const advice = readAdvice(views);
+      const host = advice && this.allHosts.find(({ name }) => name.startsWith(advice.host));
+      if (advice !== undefined && host !== undefined) yield* this.runAndWait(advice.command, host);
     }
   }
 
@@ -169,24 +170,6 @@ class RegionHistory extends RegionWorld {
       })(),
     );
     while (!run.hasEnded && host.boot === boot) yield 100;
-  }
-
-  /** No site is lost for ever, so advice for a lost site is not taken. */
-  private readAdvice(host: Host, facts: Facts): readonly [Command, Host] | undefined {
-    const { todo } = summarizePairStatus(facts, { here: undefined, there: undefined, lag: 0n, seconds: undefined });
-    const find = (name = host.name) => this.allHosts.find((one) => one.name.startsWith(name)) ?? host;
-    const [, command, on] =
-      /^cfha sites (rejoin|switchover|failover) on (\w+)[^,]*$/.exec(todo.split(/[:.]/)[0] ?? '') ?? [];
-    if (command !== undefined) return [command as Command, find(on)];
-    const start = /^start the (?:database|region) (?:here|on (\w+))/.exec(todo);
-    if (start !== null) return ['start', find(start[1])];
-    if (todo.includes('rejoin on the site with the lower epoch')) return ['rejoin', this.findLowerEpoch()];
-    return todo.startsWith('neither site is the primary') ? ['failover', host] : undefined;
-  }
-
-  private findLowerEpoch(): Host {
-    const primaries = this.allHosts.filter(({ server }) => server === 'primary').toReversed();
-    return primaries.toSorted((a, b) => a.state.epoch - b.state.epoch)[0] ?? pick(this.random, this.allHosts);
   }
 
   private *withLock(host: Host, work: (facts: Facts) => Process): Process {

@@ -9,6 +9,8 @@ import { chooseSiteHost } from '../../../../sites/remote/host-choice.ts';
 import { initSitesCommand } from '../../../../sites/remote/init.ts';
 import { listProtectionGaps } from '../../../../sites/remote/protection.ts';
 import { decideSwitchBack } from '../../../../sites/remote/update/plan.ts';
+import { aPrimary, aStandby } from '../pretend-sites.ts';
+import { reportFacts } from '../simulated-administrator.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'cfha-remote-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -26,9 +28,9 @@ it('the standby of a pair is in the other site, even if the serving region has a
 });
 
 it('an update takes no host away that the primary needs', () => {
-  const witnesses = { answer: 2, of: 3, silent: ['w1'] };
-  const primary = { host: 'db1', status: { here: { gate: 'open' }, witnesses } };
-  const sites = [primary, { host: 'db2', status: { here: { gate: 'closed' }, lag: { bytes: '0' }, witnesses } }];
+  const witnesses = { answer: 2, of: 3, needed: 2, epoch: 1, silent: ['w1'] };
+  const primary = { host: 'db1', status: { ...reportFacts(aPrimary), witnesses } };
+  const sites = [primary, { host: 'db2', status: { ...reportFacts(aStandby), witnesses } }];
   expect(['db1', 'db2', 'w1', 'w2'].filter((host) => listProtectionGaps(sites, host).length === 0)).toEqual(['w1']);
   expect(listProtectionGaps([primary, { host: 'db2' }], 'w1')).toEqual(['db2 reports no status']);
 });
@@ -41,16 +43,13 @@ it('an update ends with a standby that takes over', () => {
   expect(decideSwitchBack({ ...plain, failover: { ...plain.failover, rejoin: true } }, 'db1')).toBe(false);
 });
 
-const standby = { host: 'db2', server: 'standby', isPaused: true, isWatchOutdated: false } as const;
-const silent = { host: 'db1', problem: 'no route', isTooOld: false };
+const standby = { host: 'db2', server: 'standby', isPaused: true } as const;
+const silent = { host: 'db1', problem: 'no route' };
 const pause = { since: 0, until: 1, by: 'root', why: 'test' };
 
-it.each([silent, { ...silent, isTooOld: true }, { ...standby, isWatchOutdated: true }])(
-  'no pause is claimed with %j',
-  (other) => {
-    expect(planPairPause([standby, other], pause)).toHaveProperty('refused');
-  },
-);
+it.each([silent])('no pause is claimed with %j', (other) => {
+  expect(planPairPause([standby, other], pause)).toHaveProperty('refused');
+});
 
 it('a resume causes no takeover, and names a rejoin and a host that it misses', () => {
   expect(planPairResume([{ ...standby, reaction: 'takeover' }])).toHaveProperty('refused');

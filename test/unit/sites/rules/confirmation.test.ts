@@ -3,7 +3,7 @@ import { stringify } from 'yaml';
 import { parsePairSpec } from '../../../../sites/config/pair-file.ts';
 import { findOtherSite, siteNames, type SiteName } from '../../../../sites/config/site-name.ts';
 import type { Facts, Step } from '../../../../sites/rules/facts.ts';
-import { summarizePairStatus } from '../../../../sites/rules/pair-status.ts';
+import { judgeSite } from '../pretend-status.ts';
 import {
   findConfirmationObstacle,
   findFailoverObstacle,
@@ -52,9 +52,9 @@ describe('confirm-off', () => {
   ])('%s', (_, facts, signs, expected) => expect(confirm(facts, { ...noSigns, ...signs })).toContain(expected));
 
   it.each([alone, returned])('is the remedy that status and failover name: %#', (facts) => {
-    const remedy = `cfha sites confirm-off ${facts.hosts[findOtherSite(facts.site)]}`;
+    const remedy = `cfha confirm-off ${facts.hosts[findOtherSite(facts.site)]}`;
     const unseen = { here: undefined, there: undefined, lag: undefined, seconds: undefined };
-    expect(summarizePairStatus(facts, unseen).todo).toContain(remedy);
+    expect(judgeSite(facts, unseen).todo).toContain(remedy);
     expect(findFailoverObstacle(facts, consent)).toContain(remedy);
   });
 

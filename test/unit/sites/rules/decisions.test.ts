@@ -138,7 +138,7 @@ const rows: readonly Row[] = [
     [
       [
         'WARNING',
-        'db1 answers, but it is a standby as well. No site is the primary: run cfha sites failover on one of the two',
+        'db1 answers, but it is a standby as well. No site is the primary: run cfha status, which names the site to promote',
       ],
     ],
     closing,
@@ -154,7 +154,7 @@ const rows: readonly Row[] = [
     { ...down, site: 'first' },
     [
       ['INFO', 'db2 is down: connect ETIMEDOUT'],
-      ['INFO', 'Only an administrator promotes the first site: run cfha sites failover'],
+      ['INFO', 'Only an administrator promotes the first site: run cfha failover --to db1'],
     ],
     [save({ failures: 2 })],
   ],
@@ -193,7 +193,7 @@ const rows: readonly Row[] = [
     'is not promoted if it has not followed the last primary',
     { ...down, state: state(0, 0, 0, 1) },
     atLimit(
-      'but this site has not streamed from the last primary, so an administrator must decide: run cfha sites failover, which gives up the commits that only that primary has',
+      'but this site has not streamed from the last primary, so an administrator must decide: run cfha failover --to db2, which gives up the commits that only that primary has',
     ),
     [],
   ],
@@ -212,7 +212,7 @@ const rows: readonly Row[] = [
   [
     'stops for a later epoch',
     { ...aPrimary, other: promoted, reports: allSay({ epoch: 2, holder: 'second', waitMs: 0 }) },
-    [['ERROR', `db2 is the primary now. Stopping the local database; run cfha sites rejoin here. ${rejoinWarning}`]],
+    [['ERROR', `db2 is the primary now. Stopping the local database; run cfha rejoin db1 here. ${rejoinWarning}`]],
     [...closing, { do: 'stop server' }, { do: 'start at boot', enabled: false }],
   ],
   [
@@ -221,7 +221,7 @@ const rows: readonly Row[] = [
     [
       [
         'ERROR',
-        `db2 answers as the primary of a later timeline, and the pair has no witnesses: stopping the local database. Run cfha sites rejoin here. ${rejoinWarning}.`,
+        `db2 answers as the primary of a later timeline, and the pair has no witnesses: stopping the local database. Run cfha rejoin db1 here. ${rejoinWarning}.`,
       ],
     ],
     [...closing, { do: 'stop server' }],

@@ -51,7 +51,7 @@ describe('the jobs', () => {
       () => decideCheckStart({ ...stopped, startsAs: 'nothing' }, '/p'),
       refused([
         'ERROR',
-        'This site has no data directory. If the other site is the primary, run cfha sites rejoin --clone',
+        'This site has no data directory. If the other site is the primary, run cfha rejoin db1 --clone',
       ]),
     ],
     [

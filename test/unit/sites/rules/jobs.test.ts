@@ -25,7 +25,7 @@ describe('check-start', () => {
     [{ server: 'primary' }, [1, 'PostgreSQL is already running locally, exiting']],
     [
       { startsAs: 'nothing' },
-      [1, 'This site has no data directory. If the other site is the primary, run cfha sites rejoin --clone'],
+      [1, 'This site has no data directory. If the other site is the primary, run cfha rejoin db1 --clone'],
     ],
     [{ other: primaryThere, reports: undefined }, [0, 'db2 is running as primary, not starting local database']],
     [{ other: primaryThere, reports: promoted }, [0, 'db2 is running as primary, not starting local database']],

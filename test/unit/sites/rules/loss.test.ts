@@ -11,12 +11,13 @@ import {
   updateEvidence,
   type Observation,
 } from '../../../../sites/rules/loss/bound.ts';
-import { calculateLagBytes, summarizePairStatus } from '../../../../sites/rules/pair-status.ts';
+import { judgeSite, toReport } from '../pretend-status.ts';
+import { calculateLagBytes } from '../../../../sites/rules/loss/lag.ts';
 import { findFailoverObstacle } from '../../../../sites/rules/role-change.ts';
 import { decideSiteSteps } from '../../../../sites/rules/situations.ts';
 import { calculateElapsedMs } from '../../../../sites/site/saved-evidence.ts';
-import { formatPairStatus } from '../../../../sites/status/site-text.ts';
-import { parseStatus } from '../../../../sites/status/status-json.ts';
+import { combineSiteReports, formatPairReport } from '../../../../sites/status/pair-report.ts';
+import { formatStatusJson, parseStatus } from '../../../../sites/status/status-json.ts';
 import { allSay, aPrimary, aStandby, aStandbyNode, refusing, silent } from '../pretend-sites.ts';
 import { calculateNextLookMs } from '../../../../sites/rules/look-schedule.ts';
 
@@ -90,7 +91,7 @@ describe.each<readonly [string, Facts]>([
   it.each([{ ms: 33_001 }, { ms: undefined }, { bytes: 2 ** 24 + 1 }])('waits for --accept-loss with %o', (loss) => {
     const stale = { ...facts, loss: { ...facts.loss, ...loss } };
     expect(decideCheckPromote(stale, '').steps.map((step) => step.do)).toEqual(['save state']);
-    expect(summarizePairStatus(stale, measured).todo).toMatch(/^bring db1 back: a promotion may lose .*--accept-loss/);
+    expect(judgeSite(stale, measured).todo).toMatch(/^bring db1 back: a promotion may lose .*--accept-loss/);
     expect(refuse(stale)).toContain('failover.max_loss');
     expect(refuse(stale, true)).toBeUndefined();
   });
@@ -129,7 +130,7 @@ describe('a site that runs, but fails the check, without witnesses', () => {
     expect(decideSiteSteps(standby).steps).toEqual([{ do: 'save state', state: { failures: 0 } }]);
     expect(refuse(standby, true)).toContain('may be committing');
     expect(decidePrimaryInitialize({ ...standby, site: 'first' }, undefined).exit).toBe(1);
-    expect(summarizePairStatus(standby, measured).todo).toContain('too many clients');
+    expect(judgeSite(standby, measured).todo).toContain('too many clients');
   });
 
   it('keeps a returning primary closed, unless it streams from that primary', () => {
@@ -142,17 +143,19 @@ describe('a site that runs, but fails the check, without witnesses', () => {
 describe('the status', () => {
   it('is not healthy if the standby would not take over, or has no stream or no guard', () => {
     const streaming = { ...measured, lag: 0n };
-    expect(summarizePairStatus(aStandby, streaming).code).toBe(0);
-    expect(summarizePairStatus({ ...aStandby, loss: { ...aStandby.loss, ms: 60_000 } }, streaming).code).toBe(3);
-    expect(summarizePairStatus(aStandby, { ...streaming, guard: 'stopped' }).code).toBe(3);
+    expect(judgeSite(aStandby, streaming).code).toBe(0);
+    expect(judgeSite({ ...aStandby, loss: { ...aStandby.loss, ms: 60_000 } }, streaming).code).toBe(3);
+    expect(judgeSite(aStandby, { ...streaming, guard: 'stopped' }).code).toBe(3);
     expect(calculateLagBytes({ ...aStandby, streams: false }, { here: 1n, sent: undefined })).toBeUndefined();
   });
 
   it('shows the last promotion, also to another host', () => {
     const promotion = { at: '2026-01-02T03:04:05.000Z', lossSeconds: 4, lossBytes: 0 };
-    const status = summarizePairStatus(aPrimary, { ...measured, promotion });
-    expect(formatPairStatus(status)).toContain('possible loss: the commits of up to 4 s');
-    expect(parseStatus(JSON.stringify(status))?.promotion).toEqual(promotion);
+    const status = judgeSite(aPrimary, { ...measured, promotion });
+    expect(formatPairReport(combineSiteReports([toReport(status)]), true)).toContain(
+      'possible loss: the commits of up to 4 s',
+    );
+    expect(parseStatus(formatStatusJson(status).json)?.promotion).toEqual(promotion);
   });
 });
 
@@ -167,10 +170,10 @@ it('no advice discards commits without saying so', () => {
   let all: readonly Facts[] = [aStandby];
   for (const changes of choices) all = all.flatMap((facts) => changes.map((change) => ({ ...facts, ...change })));
   const texts = all.flatMap((facts) => [
-    summarizePairStatus(facts, measured).todo,
+    judgeSite(facts, measured).todo,
     ...decideSiteSteps(facts).log.map(([, text]) => text),
   ]);
-  const costly = [...new Set(texts)].filter((text) => /sites rejoin|--accept-loss|confirm-off/.test(text));
+  const costly = [...new Set(texts)].filter((text) => /cfha rejoin|--accept-loss|confirm-off/.test(text));
   expect(costly.length).toBeGreaterThan(15);
   expect(costly.filter((text) => !/(discards|gives? up) (the|those) commits/.test(text))).toEqual([]);
 });

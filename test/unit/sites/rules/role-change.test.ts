@@ -57,7 +57,7 @@ describe('rejoin', () => {
       {},
       {
         refused:
-          'this site is the primary, and accepts clients: to exchange the roles, run cfha sites switchover on db2',
+          'this site is the primary, and accepts clients: to exchange the roles, run cfha switchover --to db2 on db2',
       },
     ],
   ])('%s', (_, facts, more, expected) =>
@@ -101,7 +101,7 @@ describe('failover, by an administrator', () => {
   it.each<[Partial<Facts>, Partial<typeof word>, string]>([
     [{ server: 'primary', state: { ...aStandby.state, epoch: 3 } }, {}, 'db1 is the primary already'],
     [{ server: 'stopped' }, {}, 'does not run as a standby (stopped)'],
-    [{ other: aStandby.other }, {}, 'db2 is the primary, and answers: run cfha sites switchover'],
+    [{ other: aStandby.other }, {}, 'db2 is the primary, and answers: run cfha switchover --to db1'],
     [{ other: aPrimary.other }, { received: 99n }, 'db2 has WAL that db1 lacks'],
     [{ other: aPrimary.other }, { received: undefined }, 'db2 has WAL that db1 lacks'],
     [

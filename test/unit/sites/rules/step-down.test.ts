@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import type { Facts } from '../../../../sites/rules/facts.ts';
 import { decideCheckStart } from '../../../../sites/rules/job-rules.ts';
 import { findFailoverObstacle, planRejoin } from '../../../../sites/rules/role-change.ts';
-import { summarizePairStatus } from '../../../../sites/rules/pair-status.ts';
+import { judgeSite } from '../pretend-status.ts';
 import { findSituation } from '../../../../sites/rules/classification.ts';
 import { decideSiteSteps } from '../../../../sites/rules/situations.ts';
 import { allSay, aPrimary, aStandby, silent } from '../pretend-sites.ts';
@@ -24,7 +24,7 @@ const rogue: Facts = {
 const steps = (facts: Facts) => decideSiteSteps(facts).steps.map((step) => step.do);
 const said = (facts: Facts) => decideSiteSteps(facts).log.map(([, text]) => text);
 const seen = { here: undefined, there: undefined, lag: undefined, seconds: undefined };
-const todo = (facts: Facts) => summarizePairStatus(facts, seen).todo;
+const todo = (facts: Facts) => judgeSite(facts, seen).todo;
 
 describe('a standby that was promoted by hand', () => {
   it('stops by the reports of the voters, and the holder continues', () => {
@@ -35,9 +35,9 @@ describe('a standby that was promoted by hand', () => {
     expect(said(holder)).toEqual([expect.stringContaining('db2 runs as a primary too')]);
     expect(said(rogue)).toEqual([expect.stringContaining('promoted outside cfha')]);
     expect(todo(holder)).toBe(
-      `cfha sites rejoin on db2: its database was promoted outside cfha, and the witnesses name db1 as the primary. ${rejoinWarning}`,
+      `cfha rejoin db2, on db2. db2 was promoted outside cfha, and the witnesses name db1 as the primary. ${rejoinWarning}`,
     );
-    expect(todo(rogue)).toContain('cfha sites rejoin on db2');
+    expect(todo(rogue)).toContain('cfha rejoin db2, on db2');
     expect(todo({ ...rogue, other: silent })).toContain(
       'repair the link to db1, which holds the lease: db2 was promoted outside cfha',
     );
@@ -46,7 +46,7 @@ describe('a standby that was promoted by hand', () => {
     const wish = { clone: false };
     for (const server of ['primary', 'stopped'] as const)
       expect(planRejoin({ ...holder, server, gate: 'closed' }, wish)).toMatchObject({
-        refused: expect.stringContaining('cfha sites rejoin there'),
+        refused: expect.stringContaining('cfha rejoin db2 there'),
       });
     expect(planRejoin({ ...rogue, server: 'stopped' }, wish)).toEqual({ way: 'rewind' });
   });
@@ -63,8 +63,8 @@ it.each([true, false])(
   'a primary that stops for a later timeline names confirm-off only if the pair uses it: %s',
   (needsConfirmation) => {
     const [text = ''] = said({ ...holder, reports: undefined, needsConfirmation });
-    expect(text).toContain('stopping the local database. Run cfha sites rejoin here.');
-    expect(text.endsWith('run cfha sites confirm-off db2, then cfha sites rejoin on db2.')).toBe(needsConfirmation);
+    expect(text).toContain('stopping the local database. Run cfha rejoin db1 here.');
+    expect(text.endsWith('run cfha confirm-off db2, then cfha rejoin db2 on db2.')).toBe(needsConfirmation);
   },
 );
 

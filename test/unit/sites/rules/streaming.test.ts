@@ -1,13 +1,9 @@
 // When a standby counts as streaming, and the advice if it does not.
 import { describe, expect, it } from '@jest/globals';
 import type { Facts } from '../../../../sites/rules/facts.ts';
-import {
-  addSignOfStream,
-  findFlushedLsn,
-  isStreamingFrom,
-  selectActionWithoutStream,
-} from '../../../../sites/rules/streaming.ts';
+import { addSignOfStream, findFlushedLsn, isStreamingFrom } from '../../../../sites/rules/streaming.ts';
 import { aPrimary, aStandby, silent } from '../pretend-sites.ts';
+import { judgeSite } from '../pretend-status.ts';
 
 const primaryOn = (timeline: number) =>
   ({ answers: true, inRecovery: false, systemId: '1', position: 0n, timeline }) as const;
@@ -48,12 +44,28 @@ it('only the sender of the other site, and only if it sends WAL, has a flush pos
 
 describe('the next action if the standby does not stream', () => {
   it.each<readonly [string, Facts, string]>([
-    ['this standby is on a former timeline', { ...aStandby, timeline: 1, other: primaryOn(2) }, 'rejoin on db2'],
-    ['the other standby is on a former timeline', { ...aPrimary, timeline: 2, other: standbyOn(1) }, 'rejoin on db2'],
-    ['this standby is on the primary’s timeline', { ...aStandby, timeline: 2, other: primaryOn(2) }, 'check its log'],
+    [
+      'this standby is on a former timeline',
+      { ...aStandby, timeline: 1, other: primaryOn(2) },
+      'cfha rejoin db2, on db2',
+    ],
+    [
+      'the other standby is on a former timeline',
+      { ...aPrimary, timeline: 2, other: standbyOn(1) },
+      'cfha rejoin db2, on db2',
+    ],
+    [
+      'this standby is on the primary’s timeline',
+      { ...aStandby, timeline: 2, other: primaryOn(2) },
+      'The log of the standby',
+    ],
     ['the other standby is on this timeline', { ...aPrimary, timeline: 2, other: standbyOn(2) }, 'check its log'],
-    ['the other site is a primary', { ...aPrimary, timeline: 2, other: primaryOn(1) }, 'check its log'],
+    [
+      'the other site is a primary',
+      { ...aPrimary, reports: undefined, timeline: 2, other: primaryOn(1) },
+      'check its log',
+    ],
   ])('%s', (_, facts, action) => {
-    expect(selectActionWithoutStream(facts)).toContain(action);
+    expect(judgeSite(facts).todo).toContain(action);
   });
 });

@@ -1,7 +1,7 @@
 // The line `Backups:` of a pair.
 import { describe, expect, it } from '@jest/globals';
 import { buildSegmentName } from '../../../../lib/postgres/wal/timeline-history.ts';
-import { summarizePairStatus } from '../../../../sites/rules/pair-status.ts';
+import { judgeSite } from '../pretend-status.ts';
 import { findRestorableBackup } from '../../../../sites/status/collect/restorable.ts';
 import type { Restorable } from '../../../../sites/status/judge/jobs.ts';
 import { combineSiteReports } from '../../../../sites/status/pair-report.ts';
@@ -22,10 +22,7 @@ function judge(node: string, restorable: Restorable | undefined) {
     restorable: restorable === undefined ? { failure: 'it hangs' } : { value: restorable, within: 40 },
   };
   const seen = { here: undefined, there: undefined, lag: undefined, seconds: undefined };
-  const status = summarizePairStatus(
-    { ...aPrimary, other: silent },
-    { ...seen, tests: { atMs: now * 1000, measurements } },
-  );
+  const status = judgeSite({ ...aPrimary, other: silent }, { ...seen, tests: { atMs: now * 1000, measurements } });
   return combineSiteReports([{ host: 'db1', status }], 'sites.yaml');
 }
 
@@ -35,7 +32,7 @@ describe('the status', () => {
       last_backup: 'none that db1 can restore',
       warnings: expect.arrayContaining([expect.objectContaining({ code: 'BACKUP_OLD', node: 'db1' })]),
       backups: expect.arrayContaining([{ job: 'backup', succeeded_at: 0, failed: false }]),
-      advice: expect.stringMatching(/^power db2 on.*\. Besides: cfha backup take sites\.yaml$/),
+      todo: expect.stringMatching(/^power db2 on.*\. Besides: cfha backup take sites\.yaml$/),
     }),
   );
 

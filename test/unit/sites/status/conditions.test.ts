@@ -1,17 +1,21 @@
 // Each fault of a pair changes the right answer, on both sites and in every presenter.
 import { describe, expect, it } from '@jest/globals';
 import type { Facts } from '../../../../sites/rules/facts.ts';
-import { summarizePairStatus } from '../../../../sites/rules/pair-status.ts';
+import type { Measurements } from '../../../../sites/status/own-view.ts';
+import { buildPairAnswers } from '../../../../sites/status/answers.ts';
+import { judgePair } from '../../../../sites/status/judge/judgement.ts';
+import { derivePair } from '../../../../sites/status/judge/pair.ts';
+import { judgeSite, toReport } from '../pretend-status.ts';
 import { pairConditions } from '../../../../sites/status/judge/conditions.ts';
-import type { SiteTests } from '../../../../sites/status/judge/evidence.ts';
+import type { SiteTests, SiteView } from '../../../../sites/status/judge/site-view.ts';
 import { refuseUnfitSite } from '../../../../sites/status/judge/fitness.ts';
 import { combineSiteReports, formatPairReport } from '../../../../sites/status/pair-report.ts';
-import { summarizeSite } from '../../../../sites/status/site-problems.ts';
-import { parseStatus } from '../../../../sites/status/status-json.ts';
+import { summarizeSite } from '../../../../sites/status/site-summary.ts';
+import { formatStatusJson, parseStatus } from '../../../../sites/status/status-json.ts';
 import { aChange } from '../../lib/changes/entries.ts';
 import { allSay, aPrimary, aStandby, aStandbyNode, silent } from '../pretend-sites.ts';
 
-type Seen = Partial<Parameters<typeof summarizePairStatus>[1]>;
+type Seen = Partial<Measurements>;
 type Change = Readonly<{ facts?: Partial<Facts>; seen?: Seen; tests?: SiteTests; topics?: object }>;
 
 const application = { unopenable: [], barred: [], expiring: [], lax: [], wraparound: null, sequences: [] };
@@ -26,19 +30,21 @@ const healthy = {
   login: { primary: 'db1' },
 };
 
-function statusOf(base: Facts, { facts, seen, tests, topics }: Change = {}, others: Seen['others'] = []) {
+function statusOf(base: Facts, { facts, seen, tests, topics }: Change = {}) {
   const measurements = Object.fromEntries(
     Object.entries({ ...healthy, ...topics }).map(([name, value]) => [name, { value, within: 10 }]),
   );
   const all: SiteTests = { measurements, commit: { outcome: 'committed', readOnly: [] }, atMs: 1000, ...tests };
-  return summarizePairStatus(
+  return judgeSite(
     { ...base, storage: { state: 'works', seconds: 0, detail: '', limitSeconds: 30 }, ...facts },
-    { here: '0/5', there: '0/5', lag: 0n, seconds: 0, ...seen, tests: all, others },
+    { here: '0/5', there: '0/5', lag: 0n, seconds: 0, ...seen, tests: all },
   );
 }
 
-function send(sent: object) {
-  const status = parseStatus(JSON.stringify(sent));
+const judgeBoth = (own: SiteView, other: SiteView) => judgePair(derivePair([toReport(own), send(other)]));
+
+function send(sent: SiteView) {
+  const status = parseStatus(formatStatusJson(sent).json);
   if (status === undefined) throw new Error('no status');
   return { host: status.here.host, status };
 }
@@ -105,7 +111,7 @@ describe('a pair', () => {
     ['WRITE_UNTESTED', full, {}, 3, 'free space in /srv on db1'],
     ['DISK_FULL', {}, full, 3, 'free space in /srv on db2'],
     ['STORAGE_STALLED', {}, stalled, 3, 'file server of db2'],
-    ['STANDBY_DISCONNECTED', unstreamed, unstreamed, 3, 'if this stays: cfha sites rejoin, on db2'],
+    ['STANDBY_DISCONNECTED', unstreamed, unstreamed, 3, 'if this stays: cfha rejoin db2, on db2'],
     [
       'REPLICATION_REFUSED',
       { ...unstreamed, ...ofApplication({ replication: { role: 'r', barrier: 'expired' } }) },
@@ -146,11 +152,13 @@ describe('a pair', () => {
   ])('reports %s (%#)', (found, ...[first, second, code, advice]) => {
     const [one, other] = [send(statusOf(aPrimary, first)), send(statusOf(aStandby, second))];
     const report = combineSiteReports([one, other]);
-    expect(report).toMatchObject({ code, advice: expect.stringContaining(advice) });
+    expect(report).toMatchObject({ code, todo: expect.stringContaining(advice) });
     expect(formatPairReport(report)).toContain(`[${found}]`);
     expect(formatPairReport(report)).not.toMatch(/to do:? +nothing/i);
-    for (const own of [statusOf(aPrimary, first, [other]), statusOf(aStandby, second, [one])]) {
-      expect(own).toMatchObject({ code, write: report.write, failover: report.failover, advice: report.advice });
+    for (const own of [judgeBoth(one.status, other.status), judgeBoth(other.status, one.status)].map(
+      buildPairAnswers,
+    )) {
+      expect(own).toMatchObject({ code, write: report.write, failover: report.failover, todo: report.todo });
       expect(own.todo).not.toBe('nothing');
     }
   });
@@ -195,8 +203,8 @@ describe('a pair', () => {
     ['nftables', { tests: { gateFailure: 'not permitted' } }],
     ['the same rules', { topics: { server: { ...server, rules: [] } } }],
   ])('switches over away from a fault, but not to it: %s', (remedy, fault) => {
-    expect(refuseUnfitSite(statusOf(aStandby, fault, [send(statusOf(aPrimary))]))).toContain(remedy);
-    expect(refuseUnfitSite(statusOf(aStandby, {}, [send(statusOf(aPrimary, fault))]))).toBeUndefined();
+    expect(refuseUnfitSite(judgeBoth(statusOf(aStandby, fault), statusOf(aPrimary)), 'db2')).toContain(remedy);
+    expect(refuseUnfitSite(judgeBoth(statusOf(aStandby), statusOf(aPrimary, fault)), 'db2')).toBeUndefined();
   });
 
   it('holds every condition while it is healthy', () => {
@@ -206,7 +214,7 @@ describe('a pair', () => {
       code: 0,
       write: 'yes, at db1',
       failover_ready: true,
-      advice: 'nothing',
+      todo: 'nothing',
       problems: [],
     });
   });
@@ -223,7 +231,7 @@ describe('a pair', () => {
 
   it('says unknown for what one site cannot see, and exits with 0', () => {
     expect(statusOf(aPrimary)).toMatchObject({ code: 0, write_answer: null, problems: [{ answer: 'unknown' }] });
-    expect(statusOf(aStandby)).toMatchObject({ code: 0, write_answer: 'unknown', advice: 'nothing' });
+    expect(statusOf(aStandby)).toMatchObject({ code: 0, write_answer: 'unknown', todo: 'nothing' });
   });
 
   const lent = { epoch: 1, holder: 'first', renewed: true, waitMs: 900 } as const;
@@ -241,16 +249,16 @@ describe('a pair', () => {
       { other: silent, gate: 'closed', reports: hearing(undefined, undefined, undefined) },
     ],
   ])('advises about a host that does not answer: %s', (advice, facts) => {
-    expect(statusOf(aPrimary, { facts, seen: { witnessAddresses: ['a', 'b', 'c'] } }).advice).toContain(advice);
+    expect(statusOf(aPrimary, { facts, seen: { witnessAddresses: ['a', 'b', 'c'] } }).todo).toContain(advice);
   });
 
   it('advises no loss to a standby that is being promoted', () => {
     const facts = { other: silent, reports: allSay({ epoch: 2, holder: 'second', waitMs: 900 }) };
-    expect(statusOf(aStandby, { facts }).advice).toContain('if the promotion stands still');
+    expect(statusOf(aStandby, { facts }).todo).toContain('if the promotion stands still');
   });
 
   it('shows on the standby alone that the primary has no lease', () => {
-    expect(statusOf(aStandby, shut)).toMatchObject({ code: 4, writable: 'nowhere', not_writable: 'GATE_CLOSED' });
+    expect(statusOf(aStandby, shut)).toMatchObject({ code: 4, writable: false, not_writable: 'GATE_CLOSED' });
   });
 
   it('says "no" on a primary without a lease only if the witnesses prove that the other site has none', () => {
@@ -279,18 +287,9 @@ describe('a pair', () => {
     expect(combineSiteReports(both.map(send))).toMatchObject({ code: rejoins ? 0 : 3, failover_ready: rejoins });
   });
 
-  it.each([0, 3])('takes the code %d of an earlier release, and promises nothing', (code) => {
-    const older = send({ ...statusOf(aStandby), evidence: undefined, code });
-    expect(combineSiteReports([send(statusOf(aPrimary)), older])).toMatchObject({
-      code,
-      writable: true,
-      failover_ready: false,
-    });
-  });
-
   it('does not count on the standby within the primary’s region', () => {
     const peer = statusOf({ ...aStandbyNode('first', 'leading'), other: aPrimary.other }, unstreamed);
-    expect(peer).toMatchObject({ code: 0, writable: 'in this region' });
+    expect(peer).toMatchObject({ code: 0, evidence: { admits: 'peer' } });
     expect(combineSiteReports([statusOf(aPrimary), peer, statusOf(aStandby)].map(send))).toMatchObject({
       code: 0,
       ready_standbys: ['db2'],

@@ -1,16 +1,18 @@
 // The report of both sites, and the problems that it names.
 import { describe, expect, it } from '@jest/globals';
 import type { Facts } from '../../../../sites/rules/facts.ts';
-import { summarizePairStatus } from '../../../../sites/rules/pair-status.ts';
-import { combineSiteReports, formatPairDetails, type SiteReport } from '../../../../sites/status/pair-report.ts';
-import { summarizeSite } from '../../../../sites/status/site-problems.ts';
+import type { Measurements } from '../../../../sites/status/own-view.ts';
+import { judgeSite } from '../pretend-status.ts';
+import { combineSiteReports, formatPairReport } from '../../../../sites/status/pair-report.ts';
+import type { SiteReport } from '../../../../sites/status/judge/site-view.ts';
+import { summarizeSite } from '../../../../sites/status/site-summary.ts';
 import { allSay, aPrimary, aStandby, silent } from '../pretend-sites.ts';
 
-type Measured = Partial<Parameters<typeof summarizePairStatus>[1]>;
+type Measured = Partial<Measurements>;
 
 const witnessAddresses = ['10.0.0.1', '10.0.0.2', '10.0.0.3'];
 const statusOf = (facts: Facts, more: Measured = {}) =>
-  summarizePairStatus(facts, { here: '0/5', there: '0/5', lag: 8n, seconds: undefined, witnessAddresses, ...more });
+  judgeSite(facts, { here: '0/5', there: '0/5', lag: 8n, seconds: undefined, witnessAddresses, ...more });
 const reportOf = (facts: Facts, more?: Measured): SiteReport => ({
   host: facts.hosts[facts.site],
   status: statusOf(facts, more),
@@ -23,18 +25,21 @@ const twoOfThree = { ...allSay(lent), witnesses: [lent, undefined, lent], lying:
 const promoted: Facts = { ...aPrimary, site: 'second', reports: allSay({ ...lent, holder: 'second' }) };
 
 describe('the report of both sites', () => {
-  it('has one line for each site', () => {
+  it('has the evidence of each site', () => {
     const report = combineSiteReports([
       reportOf({ ...aPrimary, reports: twoOfThree }),
       reportOf(aStandby, { seconds: 0.5 }),
     ]);
-    expect(formatPairDetails(report)).toBe(`writable   db1
-db1   primary, timeline 1 at 0/5, gate open, epoch 1; 2 of 3 witnesses answer; lease: db1
-db2   standby, timeline 1 at 0/5, gate closed, epoch 0; 3 of 3 witnesses answer; lease: db1
-lag   8 bytes, 0.5 s
-problem   [WITNESS_SILENT] db1 reaches 2 of 3 witnesses. Remedy: repair the network from db1 to witnesses.port of 10.0.0.2
-to do   nothing
+    expect(formatPairReport(report, true)).toContain(`
+db1:                    primary, timeline 1 at 0/5, gate open, epoch 1
+                        2 of 3 witnesses answer, 2 are needed to take over, epoch 1; lease: db1
+db2:                    standby, timeline 1 at 0/5, gate closed, epoch 0
+                        3 of 3 witnesses answer, 3 are needed to take over, epoch 1; lease: db1
 `);
+    expect(formatPairReport(report)).toMatch(
+      /db1 reaches 2 of 3 witnesses \[WITNESS_SILENT\]\nTo do: +repair the network from db1 to witnesses.port of 10.0.0.2\n/,
+    );
+    expect(formatPairReport(report)).not.toContain('epoch');
   });
 
   it.each<[string, readonly SiteReport[], number, boolean | null]>([
@@ -79,11 +84,12 @@ to do   nothing
   );
 
   it('names the site of each action', () => {
-    expect(combineSiteReports([mute('db1'), reportOf(aStandby, { watch: 'stopped' })]).todo).toEqual([
-      'find out why db1 reports no status: run cfha sites status there',
-      'on db2: the failover service does not run here: systemctl start cfha-global-watch',
+    const { problems } = combineSiteReports([mute('db1'), reportOf(aStandby, { watch: 'stopped' })]);
+    expect(problems.map(({ todo }) => todo)).toEqual([
+      'systemctl start cfha-global-watch, on db2',
+      'bring db1 back, or repair this: Connection refused',
     ]);
-    expect(combineSiteReports([reportOf(aPrimary), reportOf(promoted)]).todo[0]).toContain(
+    expect(combineSiteReports([reportOf(aPrimary), reportOf(promoted)]).todo).toContain(
       'db1 and db2 both accept clients',
     );
   });

@@ -1,12 +1,12 @@
 // What the status says about the stream while a check fails.
 import { expect, it } from '@jest/globals';
 import type { Facts } from '../../../../sites/rules/facts.ts';
-import { summarizePairStatus } from '../../../../sites/rules/pair-status.ts';
+import { judgeSite } from '../pretend-status.ts';
 import { combineSiteReports, formatPairReport } from '../../../../sites/status/pair-report.ts';
 import { aPrimary, aStandby, refusing, silent } from '../pretend-sites.ts';
 
 function report(facts: Facts, lag?: bigint) {
-  const status = summarizePairStatus(facts, { here: undefined, there: undefined, lag, seconds: undefined });
+  const status = judgeSite(facts, { here: undefined, there: undefined, lag, seconds: undefined });
   return { host: status.here.host, status };
 }
 
