@@ -67,7 +67,7 @@ export async function bootstrapCommand(
   return build({
     ...passed,
     file: { name: file, text: read.text, folder: dirname(resolve(file)) },
-    mode: selectMode(options),
+    mode: selectMode(check, plan),
     mayRestart: restart === true,
     replaced: replace,
     removed: remove,
@@ -86,7 +86,7 @@ export async function bootstrapCommand(
   }).finally(() => printer.activity(undefined));
 }
 
-function selectMode({ check, plan }: BootstrapOptions): BootstrapRequest['mode'] {
+function selectMode(check: boolean | undefined, plan: boolean): BootstrapRequest['mode'] {
   if (check === true) return 'check';
   return plan ? 'plan' : 'apply';
 }

@@ -144,7 +144,7 @@ export function buildSelinuxLabelsGoal(context: RegionContext): Goal {
     ...requireRepairs(context, ({ labels = {} }) =>
       Object.entries(labels).flatMap(([folder, found]) => {
         const type = findLabelType(folder, context.spec, context.layout);
-        const lack = found && findLabelProblem(folder, type, found);
+        const lack = findLabelProblem(folder, type, found);
         if (lack === undefined) return [];
         return { lack, summary: `label ${folder}, and add the label to the policy`, ...buildLabelCall(folder, type) };
       }),
