@@ -4,7 +4,7 @@ import { getOwn } from '../lib/own-property.ts';
 import type { ClusterLogLine } from '../lib/pacemaker/cluster-log.ts';
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import { returnCaller } from '../lib/pacemaker/placement/preference.ts';
-import type { LoggedValues } from '../meta/logged-values.ts';
+import { logMarks, type LoggedValues } from '../meta/logged-values.ts';
 import { attributes, type PromotionScore } from '../meta/attributes.ts';
 import { readLineValues } from './line-values.ts';
 
@@ -141,12 +141,12 @@ const eventParsers: readonly (readonly [RegExp, EventParser])[] = [
     /^INFO: \[(WAL_PRESERVED)\] (.*)$/,
     ([code = '', text = ''], { atMs, node }) => ({ kind: 'message', node, code, ...readLineValues(text, code), atMs }),
   ],
-  [/^cfha watcher: commits are protected:/, (_, { atMs }) => ({ kind: 'commits protected', atMs })],
+  [new RegExp(`^cfha watcher: ${logMarks.protected}`), (_, { atMs }) => ({ kind: 'commits protected', atMs })],
   [
     /^cfha watcher: \[COMMITS_UNPROTECTED\] (.*)$/,
     ([because = ''], { atMs }) => ({ kind: 'commits unprotected', because, atMs }),
   ],
-  [/^confirmed by ((.+?) on \S+): (.*)$/, parseConfirmation],
+  [new RegExp(String.raw`^${logMarks.confirmed}((.+?) on \S+): (.*)$`), parseConfirmation],
 ];
 
 function parseConfirmation([by = '', user, plan = '']: readonly string[], line: EventLine): LoggedEvent | undefined {
@@ -187,9 +187,8 @@ export const loggedEventPatterns = [
   'link: host: .* is down',
   'Token has not been received',
   'A processor failed',
-  'confirmed by ',
   '\\[(COMMITS_UNPROTECTED|WAL_PRESERVED)\\]',
-  'commits are protected:',
+  ...Object.values(logMarks),
 ];
 
 /**

@@ -18,6 +18,9 @@ export type LoggedValues = {
   readonly cancelled?: number;
 };
 
+/** How the journal's lines for the history begin. These words are a format, and stay as they are. */
+export const logMarks = { confirmed: 'confirmed by ', protected: 'commits are protected:' } as const;
+
 export function appendValues(sentence: string, values: LoggedValues | undefined): string {
   return values === undefined ? sentence : `${sentence} ${JSON.stringify(values)}`;
 }

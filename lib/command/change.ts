@@ -8,7 +8,7 @@ import { createSpawnExec } from '../host/processes/spawn.ts';
 import { runReportingErrors, type Output, type Terminal } from '../host/terminal.ts';
 import { createReporter, printPlan, selectPlan, type NoSteps, type PlannedSteps, type Report } from './plan.ts';
 import { isStepOfChange } from '../host/login/caller.ts';
-import { appendValues } from '../../meta/logged-values.ts';
+import { logMarks, appendValues } from '../../meta/logged-values.ts';
 
 /** The flags `--plan`, `--yes`, `--json` and `--accept-loss`. */
 export type ChangeOptions = Readonly<Record<'plan' | 'yes' | 'json', boolean>> & { readonly acceptLoss?: unknown };
@@ -176,6 +176,6 @@ async function claimAndBegin(work: Work): Promise<string | undefined> {
 async function writeJournalLine(work: Work, { caller, exec = createSpawnExec() }: ChangeTerminal): Promise<void> {
   if (caller === undefined) return;
   const promotes = work.promotion === undefined ? false : (work.promotion.node ?? true);
-  const line = appendValues(cleanLine(`confirmed by ${caller}: ${summarize(work)}`), { promotes });
+  const line = appendValues(cleanLine(`${logMarks.confirmed}${caller}: ${summarize(work)}`), { promotes });
   await exec({ argv: ['logger', '--tag', 'cfha', '--', line], timeoutMs: 2000 });
 }

@@ -126,6 +126,7 @@ function findMissingInterface({ attributes: { ip, nic } }: Primitive): readonly 
   return blockIf(!isNear, `no interface is in the network of ${ip}`, 'bring that interface up').map((one) => ({
     ...one,
     relative: true,
+    subject: `network ${ip}`,
   }));
 }
 

@@ -7,6 +7,7 @@ import { readTopic, type Topic } from '../../status/facts/topic.ts';
 import { applicationTopic } from '../../status/facts/topics/application.ts';
 import { describeLaxSetting } from '../../status/judge/servers/durability.ts';
 import type { MeasureContext, Measurer } from '../measurer.ts';
+import { logMarks } from '../../meta/logged-values.ts';
 
 const topic: Topic<boolean> = { name: 'protected', subject: 'the settings of the primary', schema: z.boolean() };
 
@@ -22,7 +23,7 @@ export function createProtectionMeasurer(): Measurer<boolean> {
       .map(describeLaxSetting)
       .join('; ');
     const note =
-      lax === '' ? 'commits are protected: no setting lets a commit skip the standby' : `[COMMITS_UNPROTECTED] ${lax}`;
+      lax === '' ? `${logMarks.protected} no setting lets a commit skip the standby` : `[COMMITS_UNPROTECTED] ${lax}`;
     if (note !== noted) log(note);
     noted = note;
     return lax === '';

@@ -44,8 +44,9 @@ while read -r number test one; do
   esac && echo "$number"
 done; true`;
 
-function describeMissing(what: string, relative: boolean): Defect {
-  return { code: 'SOFTWARE_MISSING', says: `${what} is missing or unusable`, todo: `install ${what}`, relative };
+function describeMissing(subject: string, what: string, relative: boolean): Defect {
+  const says = `${what} is missing or unusable`;
+  return { code: 'SOFTWARE_MISSING', subject, says, todo: `install ${what}`, relative };
 }
 
 function needLibrary(catalog: ServerCatalog, name: string, relative: boolean): Need {
@@ -56,14 +57,20 @@ function needLibrary(catalog: ServerCatalog, name: string, relative: boolean): N
     one.replace(/^\$libdir/, () => catalog.libraries),
   );
   const candidates = [...new Set(paths)].filter((one) => one.startsWith('/')).flatMap((one) => [one, `${one}.so`]);
-  const defect = describeMissing(`the ${relative ? '' : 'preloaded '}library ${basename(name)}`, relative);
+  const defect = describeMissing(
+    `${relative ? 'library' : 'preload'} ${basename(name)}`,
+    `the ${relative ? '' : 'preloaded '}library ${basename(name)}`,
+    relative,
+  );
   const todo = relative ? defect.todo : `${defect.todo}, or remove it from shared_preload_libraries and its like`;
   return { test: 'library', candidates, defect: { ...defect, todo } };
 }
 
 function needLocale(name: string, relative: boolean): readonly Need[] {
   if (['', 'C', 'POSIX'].includes(name)) return [];
-  return [{ test: 'locale', candidates: [name], defect: describeMissing(`the locale ${name}`, relative) }];
+  return [
+    { test: 'locale', candidates: [name], defect: describeMissing(`locale ${name}`, `the locale ${name}`, relative) },
+  ];
 }
 
 const dictionarySuffixes = new Map(
@@ -75,7 +82,11 @@ function needDictionaryFiles({ share }: ServerCatalog, { name: template, detail 
     const suffix = template === 'thesaurus' && option === 'dictfile' ? 'ths' : dictionarySuffixes.get(option);
     if (suffix === undefined) return [];
     const file = `${share}/tsearch_data/${name}.${suffix}`;
-    return { test: 'file', candidates: [file], defect: describeMissing(`the text-search file ${file}`, true) };
+    return {
+      test: 'file',
+      candidates: [file],
+      defect: describeMissing(`file ${file}`, `the text-search file ${file}`, true),
+    };
   });
 }
 
@@ -86,7 +97,7 @@ export function listDatabaseNeeds(catalog: ServerCatalog, need: DatabaseNeed): r
       return [needLibrary(catalog, name, true)];
     case 'extension': {
       // A package without a script for this version is older than the database, and its library lacks functions.
-      const defect = describeMissing(`version ${detail} of the extension ${name}`, true);
+      const defect = describeMissing(`extension ${name} ${detail}`, `version ${detail} of the extension ${name}`, true);
       return [{ test: 'extension', candidates: [`${catalog.share}/extension/${name}--${detail}`], defect }];
     }
     case 'dictionary':
@@ -179,7 +190,7 @@ export function listStartNeeds(
     ...programs.map((one): Need => ({
       test: 'program',
       candidates: [one],
-      defect: describeMissing(`the program ${one}`, false),
+      defect: describeMissing(`program ${one}`, `the program ${one}`, false),
     })),
     ...['shared_preload_libraries', 'session_preload_libraries']
       .map(next)

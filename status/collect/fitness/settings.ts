@@ -14,12 +14,11 @@ import { isTrueSetting } from '../../../lib/postgres/settings/config-text.ts';
 export type ServerSetup = Pick<View, 'parameters' | 'vip'>;
 type Rule = ServerCatalog['rules'][number];
 
-const unfit = (says: string, todo: string, relative = false): Defect => ({
-  code: 'SETTINGS_UNFIT',
-  says,
-  todo,
-  relative,
-});
+/** With a `subject`, the defect is relative. */
+function unfit(says: string, todo: string, subject?: string): Defect {
+  return { code: 'SETTINGS_UNFIT', says, todo, subject, relative: subject !== undefined };
+}
+
 export const breaksRestart = (defect: Defect): Defect => ({ ...defect, afterRestart: 'broken' });
 const deafensRestart = (defect: Defect): Defect => ({ ...defect, afterRestart: 'deaf' });
 const reload = 'then select pg_reload_conf()';
@@ -31,7 +30,7 @@ export function findSettingDefects(
 ): readonly Defect[] {
   const hasTls = isTrueSetting(catalog.settings['ssl']);
   const keepsTls = isTrueSetting(readNextValue(catalog, 'ssl'));
-  const noTls = unfit('TLS is off', `set ssl = on, ${reload}`, true);
+  const noTls = unfit('TLS is off', `set ssl = on, ${reload}`, 'ssl');
   return [
     ...findLostRegionSettings(catalog).map(deafensRestart),
     ...findInvalidLines(catalog).map(breaksRestart),
@@ -74,13 +73,13 @@ function findInvalidLines({ files, pending, rules, settings }: ServerCatalog): r
 function findReadOnlyDefault(catalog: ServerCatalog): readonly Defect[] {
   const name = 'default_transaction_read_only';
   if (!isTrueSetting(catalog.settings[name]) && !isTrueSetting(readNextValue(catalog, name))) return [];
-  return [unfit(`${name} is on`, `alter system set ${name} = off; select pg_reload_conf()`, true)];
+  return [unfit(`${name} is on`, `alter system set ${name} = off; select pg_reload_conf()`, name)];
 }
 
 function findLaxDurability(catalog: ServerCatalog): readonly Defect[] {
   return ['fsync', 'full_page_writes', 'synchronous_commit']
     .filter((name) => /^(off|false|no|0)$/i.test(readNextValue(catalog, name)))
-    .map((name) => unfit(`${name} is off`, `alter system set ${name} = on; select pg_reload_conf()`, true));
+    .map((name) => unfit(`${name} is off`, `alter system set ${name} = on; select pg_reload_conf()`, name));
 }
 
 /** Clients with verify-full expect the virtual IP in the certificate of whichever node serves them. */
@@ -89,7 +88,11 @@ function findNamelessCertificate({ replication: row = {} }: ServerCatalog, { vip
   const certificate = new X509Certificate(String(row['certificate']));
   if ((certificate.checkIP(vip.address) ?? certificate.checkHost(vip.address)) !== undefined) return [];
   return [
-    unfit(`the TLS certificate lacks ${vip.address}`, `install a certificate with that address, ${reload}`, true),
+    unfit(
+      `the TLS certificate lacks ${vip.address}`,
+      `install a certificate with that address, ${reload}`,
+      'certificate',
+    ),
   ];
 }
 

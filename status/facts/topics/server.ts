@@ -14,6 +14,8 @@ export const defectSchema = z.object({
    * nothing.
    */
   relative: z.boolean().optional(),
+  /** What is defective, such as `library citext`. Nodes compare their relative defects by it. */
+  subject: z.string().optional(),
   /**
    * What a restart would make of the server: one that does not start or admits no standby (`broken`), or one without
    * clients (`deaf`).

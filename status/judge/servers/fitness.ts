@@ -14,9 +14,14 @@ import {
 } from './members.ts';
 import { getRemedies } from './remedies.ts';
 
+/** During an upgrade, a node with cfha 1.3.0 publishes no subject. */
+function isSameDefect(a: Defect, b: Defect): boolean {
+  return a.subject === undefined || b.subject === undefined ? a.says === b.says : a.subject === b.subject;
+}
+
 export const compareDefects: Comparison<{ readonly defects: readonly Defect[] }> = ({ node, defects }, primary) =>
   defects
-    .filter(({ says, relative }) => relative !== true || !primary.defects.some((one) => one.says === says))
+    .filter((defect) => defect.relative !== true || !primary.defects.some((one) => isSameDefect(one, defect)))
     .map(({ code, says, todo }) => ({ code, node, answer: 'no', says: `on ${node}, ${says}`, todo: act(todo, node) }));
 
 const compareWeaknesses: Comparison<ServerFitness> = ({ node, weaknesses }, primary, remedies) =>
@@ -66,10 +71,10 @@ export function findUnfitPrimary(servers: Servers): readonly Warning[] {
   if (primary === undefined) return [];
   // Software that every node lacks may be a leftover in a database. If another node has it, the application has lost it
   // in a failover.
-  const isInstalledElsewhere = ({ code, says }: Defect): boolean =>
-    code === 'SOFTWARE_MISSING' &&
+  const isInstalledElsewhere = (defect: Defect): boolean =>
+    defect.code === 'SOFTWARE_MISSING' &&
     servers.members.some(
-      (one) => readValue(servers, one, serverTopic)?.defects.every((other) => other.says !== says) === true,
+      (one) => readValue(servers, one, serverTopic)?.defects.every((other) => !isSameDefect(other, defect)) === true,
     );
   const node = primary.name;
   return (readValue(servers, primary, serverTopic)?.defects ?? [])

@@ -4,7 +4,6 @@ import type { Exec } from '../../../../lib/host/processes/exec.ts';
 import type { View } from '../../../../lib/pacemaker/cib/region-view.ts';
 import { parseCib } from '../../../../lib/pacemaker/cib/sections.ts';
 import { findOtherHolder, listRegionAddresses, type Region } from '../../../../watcher/act/address/addresses.ts';
-import { belongsHere } from '../../../../watcher/act/connections/task.ts';
 import { aView, primary, standby } from '../../roles/pretend-view.ts';
 
 const address = '192.0.2.1';
@@ -14,6 +13,7 @@ const onBoth = { ...onLoopback, 'eth0:1': [{ address, internal: false }] };
 const networkInterfaces = jest.fn<() => object>(() => onBoth);
 jest.unstable_mockModule('node:os', () => ({ ...os, networkInterfaces }));
 const { createCopyTask } = await import('../../../../watcher/act/address/copy-task.ts');
+const { belongsHere } = await import('../../../../watcher/act/connections/task.ts');
 
 const pair = (set: string, name: string, value: string) =>
   `<${set}_attributes><nvpair name="${name}" value="${value}"/></${set}_attributes>`;
