@@ -105,15 +105,14 @@ function findComparison(messages: readonly Message[], from: string): Comparison 
   if (bytes === 0) says = `none: the new primary has all WAL of ${from}`;
   const preserved = messages.find(({ code }) => code === 'WAL_PRESERVED')?.values;
   if (preserved?.commits === undefined) return bytes === undefined ? undefined : { bytes, says };
-  const { commits, mayLackCommits = false, file = '' } = preserved;
-  const hasCommits = commits > 0 || mayLackCommits;
-  const count = mayLackCommits ? `${commits} or more commits` : `${commits} ${commits === 1 ? 'commit' : 'commits'}`;
-  return {
-    ...preserved,
-    bytes,
-    hasCommits,
-    says: `${says}, ${hasCommits ? `with ${count} (${file})` : 'without a commit'}`,
-  };
+  const hasCommits = preserved.commits > 0 || preserved.mayLackCommits === true;
+  return { ...preserved, bytes, hasCommits, says: `${says}, ${describeCommits(preserved)}` };
+}
+
+function describeCommits({ commits = 0, mayLackCommits = false, file = '' }: LoggedValues): string {
+  if (mayLackCommits) return `with ${commits} or more commits (${file})`;
+  if (commits === 0) return 'without a commit';
+  return `with ${commits} ${commits === 1 ? 'commit' : 'commits'} (${file})`;
 }
 
 function listMessages(events: readonly LoggedEvent[], node: string): readonly Message[] {

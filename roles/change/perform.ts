@@ -78,18 +78,24 @@ async function propose(wanted: RegionCommand | CommandFactory, call: Call): Prom
   }
   const plan = command.plan(view);
   if (!('plan' in plan)) return plan;
-  if (options.plan && plan.shutdown !== undefined && plan.shutdown.force !== true) {
+  const { shutdown } = plan;
+  if (options.plan && shutdown !== undefined && shutdown.force !== true) {
     // `--plan` may not even ask the nodes to measure again, so their last measurements count.
-    const unfit = refuseUnfitNodes(await readMeasuredRegion(view, exec), plan.shutdown);
+    const unfit = refuseUnfitNodes(await readMeasuredRegion(view, exec), shutdown);
     if (unfit !== undefined) return unfit;
   }
   const refused = await askVersionRefusal(exec, locateData(view));
   if (refused !== undefined) return { refused };
+  return offerChange({ command, plan, view }, call);
+}
 
-  const { unlogged = [] } = call;
+/** Adds to the plan what the clients will notice, and the means to carry it out. */
+async function offerChange(planned: Pick<Change, 'command' | 'plan' | 'view'>, call: Call): Promise<Proposal> {
+  const { plan } = planned;
+  const { options, unlogged = [] } = call;
   const stopsPrimary = plan.shutdown?.isOfPrimary === true;
   const poolers = stopsPrimary && options.pause !== false ? readPoolers() : undefined;
-  const change = { command, plan, view, poolers, emptiesUnlogged: unlogged.length > 0 };
+  const change = { ...planned, poolers, emptiesUnlogged: unlogged.length > 0 };
   const shown = { plan: [...plan.plan, ...unlogged], wait: plan.wait, loses: change.emptiesUnlogged || plan.loses };
   const notes = stopsPrimary ? await noteEffectOnClients(change, call) : {};
   return { ...shown, ...notes, identity: shown, promotion: plan.promotion, run: () => carryOut(change, call) };

@@ -30,7 +30,14 @@ export async function prepareShutdown(
   const open = await awaitTransactions();
   if (open !== undefined) return open;
   if (shutdown.force === true || world.stopping()) return undefined;
+  const refusal = await prepareServers(shutdown, view, world);
+  if (refusal !== undefined) return refusal;
+  // One long wait would outdate the preparation, and a transaction may have become long during it. So there are two.
+  return awaitTransactions();
+}
 
+/** The work before a shutdown of the primary, in its order. */
+async function prepareServers(shutdown: Shutdown, view: View, world: PreparationWorld): Promise<Refusal | undefined> {
   const { successor, candidates = [] } = shutdown;
   if (successor !== undefined) {
     const slow = await awaitReplay(successor, world);
@@ -42,9 +49,7 @@ export async function prepareShutdown(
   if (successor !== undefined && blockers.length > 0) return refuseBlockedShutdown(blockers);
   for (const standby of candidates)
     if (listUnsynchronisedSlots(view, standby).length > 0) await prepareForSlots(standby, world);
-
-  // One long wait would outdate the preparation, and a transaction may have become long during it. So there are two.
-  return awaitTransactions();
+  return undefined;
 }
 
 async function awaitReplay(node: NodeView, { exec, stopping, report }: PreparationWorld): Promise<Refusal | undefined> {
