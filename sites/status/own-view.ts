@@ -8,7 +8,8 @@ import { canFollowOtherSite, isPeerAcceptingClients } from '../rules/region.ts';
 import { hasStreamedFromLastPrimary } from '../rules/role-change.ts';
 import { holdsUnusedEpoch, isOtherSiteRogue } from '../rules/step-down.ts';
 import { summarizeRetention, type RetainedWal } from '../wal-retention/policy.ts';
-import { adviseOnRoles, type Symptoms } from './judge/roles.ts';
+import type { Symptoms } from './judge/roles/advice.ts';
+import { adviseOnRoles } from './judge/roles/conditions.ts';
 import type { SiteEvidence, SiteTests, SiteView } from './judge/site-view.ts';
 
 /** What the report needs beside the facts of a look. `here`, `there`: the end of WAL. `seconds`: the replay's lag. */

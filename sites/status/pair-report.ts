@@ -41,8 +41,7 @@ export function formatPairReport(report: PairReport, verbose = false): string {
   return `${answers}\n${lines.join('\n')}\n`;
 }
 
-function describeHost({ here, witnesses, lease, outside, kept, promotion }: SiteView): readonly (string | undefined)[] {
-  const { server, timeline, position, gate, epoch, region } = here;
+function describeServer({ server, timeline, position, gate, epoch, region }: SiteView['here']): string {
   const state = [
     server,
     timeline !== undefined && `timeline ${timeline}${position === undefined ? '' : ` at ${position}`}`,
@@ -50,9 +49,13 @@ function describeHost({ here, witnesses, lease, outside, kept, promotion }: Site
     `epoch ${epoch}`,
     region && `node of ${region.name}${region.role === undefined ? '' : ` (${region.role})`}`,
   ];
-  const isPortTested = outside !== undefined && (server !== 'standby' || outside.reached > 0);
+  return state.filter(Boolean).join(', ');
+}
+
+function describeHost({ here, witnesses, lease, outside, kept, promotion }: SiteView): readonly (string | undefined)[] {
+  const isPortTested = outside !== undefined && (here.server !== 'standby' || outside.reached > 0);
   return [
-    state.filter(Boolean).join(', '),
+    describeServer(here),
     witnesses &&
       `${witnesses.answer} of ${witnesses.of} witnesses answer, ${witnesses.needed} are needed to take over, epoch ${witnesses.epoch}; lease: ${lease?.holder ?? 'no site'}`,
     isPortTested ? `${outside.reached} of ${outside.tried} witnesses reach its PostgreSQL port` : undefined,

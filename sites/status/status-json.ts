@@ -22,7 +22,7 @@ export function formatStatusJson(view: SiteView): { json: string; code: number }
   const { admits, advice } = view.evidence;
   const judgement = judgeSiteAlone(view);
   const remedy = advice && wordRoleAdvice({ remedy: advice.remedy }, view.here.host);
-  const next = remedy && { sentence: formatRemedy(remedy), remedy: advice?.isTentative === true ? undefined : remedy };
+  const next = remedy && { sentence: formatRemedy(remedy), remedy: advice.isTentative === true ? undefined : remedy };
   const code = judgement.exitCode;
   const json = JSON.stringify({
     ...view,

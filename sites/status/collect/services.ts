@@ -13,7 +13,7 @@ import { isAutomaticRejoinRunning, readRepairAttempt } from '../../repair/repair
 import type { Facts } from '../../rules/facts.ts';
 import { cronFile, watchUnitName } from '../../rules/host-files.ts';
 import { readEvidence } from '../../site/saved-evidence.ts';
-import type { WatchWork } from '../judge/roles.ts';
+import type { WatchWork } from '../judge/roles/advice.ts';
 import type { SiteTests, SiteView } from '../judge/site-view.ts';
 
 /** A look may wait for each of its timeouts. */

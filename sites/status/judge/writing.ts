@@ -94,7 +94,7 @@ const describeMissingLease = ({ views }: Pair): string =>
 export function findShutPrimary(pair: Pair): readonly PairFinding[] {
   const { primary, leader, standbys } = pair;
   if (leader === undefined) return [];
-  const isShut = primary ? !isServing(primary) : standbys.some(({ evidence }) => evidence.isOtherShut === true);
+  const isShut = primary ? !isServing(primary) : standbys.some(({ evidence }) => evidence.isOtherShut);
   const cause = describeMissingLease(pair);
   const unseen = standbys.length === 0 ? findUnseenHost(pair) : undefined;
   const successor = unseen === undefined ? '' : `; ${unseen.host} does not answer, and may have taken over`;

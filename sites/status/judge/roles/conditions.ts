@@ -1,17 +1,9 @@
 // The conditions of the roles, and the remedy of each. They need the votes and the saved state, which only a host
-// itself has, so each host tests them and reports the first that is broken. remedies.ts chooses among the hosts. Pure.
-import { quoted } from '../../../lib/host/processes/shell.ts';
-import { act, actIfLasting, type Remedy } from '../../../status/judge/finding.ts';
-import { findOtherSite, type SiteName } from '../../config/site-name.ts';
-import {
-  findRenewedEpoch,
-  hasEnoughWitnessAnswers,
-  isEpochSuperseded,
-  isHolderByMajority,
-  isLeaseRunning,
-  isRenewalBlocked,
-} from '../../lease/majority.ts';
-import { isWaitingForConfirmation, isWaitingForOtherRole } from '../../rules/classification.ts';
+// itself has, so each host tests them and reports the first that is broken. The judge chooses among the hosts. Pure.
+import { act, type Remedy } from '../../../../status/judge/finding.ts';
+import { findOtherSite } from '../../../config/site-name.ts';
+import { findRenewedEpoch, isHolderByMajority, isLeaseRunning, isRenewalBlocked } from '../../../lease/majority.ts';
+import { isWaitingForConfirmation, isWaitingForOtherRole } from '../../../rules/classification.ts';
 import {
   answersAsPrimary,
   answersAsStandby,
@@ -20,39 +12,42 @@ import {
   refusesCheck,
   takesOverByItself,
   type Facts,
-} from '../../rules/facts.ts';
-import { startsThroughCheck } from '../../rules/host-files.ts';
-import { describeExcessiveLoss, exceedsLossLimit, needsAcceptedLoss } from '../../rules/loss/bound.ts';
-import { rejoinWarning } from '../../rules/loss/rejoin-warning.ts';
-import { standstillSeconds, type RecoveryReport } from '../../rules/recovery-wait.ts';
+} from '../../../rules/facts.ts';
+import { describeExcessiveLoss, exceedsLossLimit, needsAcceptedLoss } from '../../../rules/loss/bound.ts';
+import { rejoinWarning } from '../../../rules/loss/rejoin-warning.ts';
 import {
   isBehindRegionFailover,
   isPeerAcceptingClients,
   isStandbyWithinRegion,
   needsNewEpoch,
-} from '../../rules/region.ts';
-import { findFailoverObstacle, hasStreamedFromLastPrimary } from '../../rules/role-change.ts';
-import { isStorageStalled } from '../../rules/serving/own-storage.ts';
-import { findRepair, type RepairAttempt } from '../../rules/serving/repair.ts';
-import { describeLaterEpoch, isStrandedPrimary } from '../../rules/serving/stranded.ts';
-import { getOtherTarget, getOwnTarget, nameOtherCommands, nameOwnCommands } from '../../rules/advised-commands.ts';
-import { holdsUnusedEpoch, isOtherSiteRogue, isRogue } from '../../rules/step-down.ts';
-import { isOnFormerTimeline } from '../../rules/streaming.ts';
-import type { CommandRemedy, RoleAdvice, SiteView } from './site-view.ts';
-
-/** What a running watch does. `attempt`: its last repair, until the server has healed. */
-export type WatchWork = Readonly<{ isRejoining: boolean; attempt: RepairAttempt | undefined }>;
-
-/** What the conditions need beside the facts of a look. */
-export type Symptoms = Pick<SiteView, 'watch' | 'guard'> &
-  Readonly<{
-    /** Undefined unless the watch runs. */
-    work?: WatchWork | undefined;
-    /** PostgreSQL's systemd service. */
-    unit?: string | undefined;
-    lag: bigint | undefined;
-    recovery?: RecoveryReport | undefined;
-  }>;
+} from '../../../rules/region.ts';
+import { hasStreamedFromLastPrimary } from '../../../rules/role-change.ts';
+import { isStorageStalled } from '../../../rules/serving/own-storage.ts';
+import { nameOwnCommands } from '../../../rules/advised-commands.ts';
+import { isOnFormerTimeline } from '../../../rules/streaming.ts';
+import type { RoleAdvice } from '../site-view.ts';
+import {
+  type Symptoms,
+  stepSeconds,
+  watchLog,
+  waitFor,
+  inquire,
+  runHere,
+  runThere,
+  describeCost,
+  hasWitnessesForFailover,
+  holdsOtherSiteLease,
+  describeUnusedEpoch,
+  adviseFailover,
+} from './advice.ts';
+import {
+  findAutomaticRepair,
+  findRecovery,
+  findStrandedPrimary,
+  findUnansweringServer,
+  findStoppedServer,
+  findIllegitimatePrimary,
+} from './own-server.ts';
 
 /** Returns undefined if the condition holds. */
 type RoleCondition = (facts: Facts, seen: Symptoms) => RoleAdvice | undefined;
@@ -83,55 +78,10 @@ export function adviseOnRoles(facts: Facts, seen: Symptoms): RoleAdvice | undefi
   const repair = findAutomaticRepair(facts, seen);
   if (repair !== undefined) return repair;
   if (seen.watch === 'stopped' || seen.guard === 'stopped') return findFirst([...ofServer, findStoppedWatch]);
-  const ofRegion = findFirst([findRegionWithoutRole, findFailoverInOtherRegion]);
+  const ofRegion = findFirst([findRegionWithoutRole, findIdleNode, findFailoverInOtherRegion]);
   if (ofRegion !== undefined || isPeerAcceptingClients(facts)) return ofRegion;
   const hasVoters = hasWitnessesForFailover(facts) && (facts.reports === undefined || facts.reports.own !== undefined);
   return findFirst([...ofServer, ...ofOtherSite, ...(hasVoters ? ofTakeover : [])]);
-}
-
-const stepSeconds = 120;
-const watchLog = 'journalctl -u cfha-global-watch';
-
-const waitFor = (step: string, limit = stepSeconds): Remedy => ({ kind: 'wait', step, limit });
-const inquire = (action: string): RoleAdvice => ({ remedy: act(action), isTentative: true });
-const runHere = (verb: CommandRemedy['verb'], facts: Facts): CommandRemedy => ({
-  kind: 'command',
-  verb,
-  ...getOwnTarget(facts),
-});
-const runThere = (verb: CommandRemedy['verb'], facts: Facts): CommandRemedy => ({
-  kind: 'command',
-  verb,
-  ...getOtherTarget(facts),
-});
-
-const quoteUnit = ({ unit = 'postgresql' }: Symptoms): string => quoted(unit);
-const describeCost = (host: string): string => `which gives up the commits that only ${host} has`;
-const hasWitnessesForFailover = ({ reports }: Facts): boolean =>
-  reports === undefined || hasEnoughWitnessAnswers(reports);
-const holdsOtherSiteLease = ({ reports, site }: Facts): boolean =>
-  reports !== undefined && isLeaseRunning(reports, findOtherSite(site), site);
-const hasLostEpoch = ({ reports, site, state }: Facts): boolean =>
-  reports !== undefined && isEpochSuperseded(reports, site, state.epoch);
-
-/** Waits for what the watch does by itself, until an attempt has failed. */
-function findAutomaticRepair(facts: Facts, seen: Symptoms): RoleAdvice | undefined {
-  const { work } = seen;
-  if (work === undefined) return undefined;
-  const here = getOwnHostName(facts);
-  if (work.isRejoining) return { remedy: waitFor(`the automatic rejoin of ${here}`) };
-  const repair = findRepair(facts);
-  if (repair === undefined) return undefined;
-  if (work.attempt?.repair !== repair || work.attempt.count < 2)
-    return { remedy: waitFor(`the automatic ${repair} of ${here}`) };
-  if (repair === 'restart')
-    return {
-      remedy: act(`PostgreSQL fails again and again: repair what journalctl -u ${quoteUnit(seen)} names`, here),
-    };
-  return {
-    remedy: runHere('rejoin', facts),
-    note: 'journalctl -u cfha-global-rejoin shows why the automatic rejoin has failed',
-  };
 }
 
 /** For a node of a region. */
@@ -149,6 +99,13 @@ function findRegionWithoutRole(facts: Facts): RoleAdvice | undefined {
   if (isReplaced && !isFollowing && server !== 'primary') return { remedy: runHere('rejoin', facts) };
   if (disabledClone !== undefined)
     return { remedy: act(`pcs resource enable ${disabledClone}`, node), note: `The region ${hosts[site]} is disabled` };
+  return undefined;
+}
+
+function findIdleNode(facts: Facts): RoleAdvice | undefined {
+  const { region, server, other, site, hosts } = facts;
+  if (region === undefined || facts.reports === undefined) return undefined;
+  const { node, role } = region;
   if (server === 'stopped') return inquire(`cfha status shows why PostgreSQL does not run on ${node}`);
   if (isPeerAcceptingClients(facts))
     return other.answers ? undefined : inquire(`find out why ${getOtherHostName(facts)} does not answer`);
@@ -176,114 +133,6 @@ function findFailoverInOtherRegion(facts: Facts): RoleAdvice | undefined {
     `wait for the failover within ${there}, and run cfha status there. If it has a primary that this host cannot reach, run cfha switchover there; if no promotion is possible, run ${nameOwnCommands(facts).failover} here, ${describeCost(there)}`,
   );
 }
-
-function findRecovery(_: Facts, { recovery }: Symptoms): RoleAdvice | undefined {
-  if (recovery === undefined) return undefined;
-  if (recovery.advances) return { remedy: waitFor(`the recovery (${recovery.says})`, standstillSeconds) };
-  return inquire(`find out why the recovery has not advanced in the last second: ${recovery.says}`);
-}
-
-function findStrandedPrimary(facts: Facts): RoleAdvice | undefined {
-  if (!isStrandedPrimary(facts)) return undefined;
-  const cause = isRogue(facts) ? `${getOwnHostName(facts)} was promoted outside cfha` : describeLaterEpoch(facts);
-  if (!holdsOtherSiteLease(facts)) return adviseFailover(facts, cause);
-  return inquire(`repair the link to ${getOtherHostName(facts)}, which holds the lease: ${cause}`);
-}
-
-/**
- * Advises to bring the other site back, or else to give it up. The command's own refusals decide whether it is advised,
- * and with which option. `cause`: why this site does not serve.
- */
-function adviseFailover(facts: Facts, cause: string): RoleAdvice {
-  const there = getOtherHostName(facts);
-  const before = `bring ${there} back: ${cause}. If ${there} is lost, give up the commits that only ${there} has`;
-  const obstacle = findFailoverObstacle(facts, { received: facts.walEnd, acceptLoss: true });
-  if (obstacle !== undefined) return { remedy: act(`${before}, which is refused now: ${obstacle}`) };
-  const acceptsLoss = findFailoverObstacle(facts, { received: facts.walEnd, acceptLoss: false }) !== undefined;
-  return { remedy: { ...runHere('failover', facts), before, losesCommits: true, acceptsLoss } };
-}
-
-function findUnansweringServer(facts: Facts, seen: Symptoms): RoleAdvice | undefined {
-  const { server, region, reports, startsAs } = facts;
-  const node = getOwnHostName(facts);
-  if (server === 'starting') {
-    const step = 'the start or stop of PostgreSQL';
-    const action = `journalctl -u ${quoteUnit(seen)}`;
-    return { remedy: { kind: 'act if stalled', step, limit: standstillSeconds, action, node } };
-  }
-  if (server !== 'hung') return undefined;
-  // Without witnesses, a former primary could admit clients again.
-  const mayRestart = region === undefined && (reports !== undefined || startsAs === 'standby');
-  if (mayRestart) return { remedy: actIfLasting(`systemctl restart ${quoteUnit(seen)}`, node) };
-  return inquire('the database runs, but does not answer: check its log');
-}
-
-function selectStartCommand({ reports }: Facts, site: SiteName, seen: Symptoms): string {
-  if (startsThroughCheck(site, reports !== undefined)) return 'cfha sites check-start';
-  return `systemctl start ${quoteUnit(seen)}`;
-}
-
-function findStoppedServer(facts: Facts, seen: Symptoms): RoleAdvice | undefined {
-  const { server, other, hosts, site, startsAs } = facts;
-  if (server !== 'stopped') return undefined;
-  const there = getOtherHostName(facts);
-  const start = act(selectStartCommand(facts, site, seen), hosts[site]);
-  if (answersAsStandby(other)) {
-    if (startsAs === 'nothing' || hasLostEpoch(facts))
-      return {
-        remedy: runThere('failover', facts),
-        note: `${there} is a standby, and ${hosts[site]} cannot be the primary`,
-      };
-    // As after an interrupted switchover. A start loses nothing. Unlike a failover, it also works if the witnesses
-    // disagree about which site was the primary last.
-    return {
-      remedy: start,
-      note: `If it cannot start, run ${nameOtherCommands(facts).failover} on ${there}, ${describeCost(hosts[site])}`,
-    };
-  }
-  if (isOtherSiteRogue(facts))
-    return {
-      remedy: start,
-      note: `The witnesses name ${hosts[site]} as the primary, and ${there} was promoted outside cfha, so it must rejoin afterwards`,
-    };
-  if (other.answers) return { remedy: runHere('rejoin', facts) };
-  if (holdsOtherSiteLease(facts)) return inquire(`repair the link to ${there}, which holds the lease`);
-  return adviseWithoutServers(facts, seen);
-}
-
-/** If neither site answers, only witnesses can show which site was the primary last. */
-function adviseWithoutServers(facts: Facts, seen: Symptoms): RoleAdvice {
-  const { hosts, site, reports, startsAs, isRewindInterrupted, isOtherRegion } = facts;
-  const here = hosts[site];
-  const there = getOtherHostName(facts);
-  if (startsAs === 'nothing' || isRewindInterrupted === true)
-    return inquire(`bring ${there} back: ${here} has no usable data`);
-  const start = selectStartCommand(facts, site, seen);
-  const startThere = isOtherRegion === true ? 'cfha status' : selectStartCommand(facts, findOtherSite(site), seen);
-  if (reports === undefined)
-    return inquire(
-      `start the database of the site that was the primary last (${here}: ${start}; ${there}: ${startThere})`,
-    );
-  if (!hasLostEpoch(facts)) return { remedy: act(start, here), note: 'The witnesses report no later primary' };
-  const last = `start the database on ${there}, which was the primary last (${there}: ${startThere})`;
-  // A host that runs reports by itself whether its server can start.
-  if (reports.other !== undefined) return inquire(`${last}. If it is lost, start the standby (${here}: ${start})`);
-  return { remedy: act(start, here), note: `Unless ${there} is lost, also ${last}` };
-}
-
-function findIllegitimatePrimary(facts: Facts): RoleAdvice | undefined {
-  const here = facts.hosts[facts.site];
-  const there = getOtherHostName(facts);
-  const explain = (rogue: string, rightful: string): string =>
-    `${rogue} was promoted outside cfha, and the witnesses name ${rightful} as the primary`;
-  if (isRogue(facts)) return { remedy: runHere('rejoin', facts), note: explain(here, there) };
-  if (isOtherSiteRogue(facts)) return { remedy: runThere('rejoin', facts), note: explain(there, here) };
-  if (holdsUnusedEpoch(facts)) return { remedy: runHere('switchover', facts), note: describeUnusedEpoch(here, there) };
-  return undefined;
-}
-
-const describeUnusedEpoch = (standby: string, primary: string): string =>
-  `${standby} has acquired a later epoch (turn as the primary) without being promoted, so ${primary} cannot renew its lease`;
 
 /** It comes before a loss that the other site advises, because a running watch may make that needless. */
 function findStoppedWatch(facts: Facts, { watch }: Symptoms): RoleAdvice | undefined {
