@@ -688,7 +688,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: a site runs a primary, but its packet filter (gate) is closed, so clients cannot reach that server"
-          description: "Run cfha sites status. The remedy: cfha explain GATE_CLOSED"
+          description: "Run cfha status with the sites file. The remedy: cfha explain GATE_CLOSED"
           runbook: docs/messages.md#GATE_CLOSED
       - alert: CfhaProblemPortUnreachable
         expr: "cfha_site_problem{code=\"PORT_UNREACHABLE\"} == 1"
@@ -696,7 +696,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: the packet filter (gate) of a site admits clients, but no witness reaches the port of PostgreSQL"
-          description: "Run cfha sites status. The remedy: cfha explain PORT_UNREACHABLE"
+          description: "Run cfha status with the sites file. The remedy: cfha explain PORT_UNREACHABLE"
           runbook: docs/messages.md#PORT_UNREACHABLE
       - alert: CfhaProblemOtherSiteSilent
         expr: "cfha_site_problem{code=\"OTHER_SITE_SILENT\"} == 1"
@@ -704,7 +704,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: a site gets no answer from PostgreSQL on the other site"
-          description: "Run cfha sites status. The remedy: cfha explain OTHER_SITE_SILENT"
+          description: "Run cfha status with the sites file. The remedy: cfha explain OTHER_SITE_SILENT"
           runbook: docs/messages.md#OTHER_SITE_SILENT
       - alert: CfhaProblemWatchStopped
         expr: "cfha_site_problem{code=\"WATCH_STOPPED\"} == 1"
@@ -712,7 +712,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: the service cfha-global-watch does not run on a site, so that site neither takes over nor renews its right to accept clients (lease)"
-          description: "Run cfha sites status. The remedy: cfha explain WATCH_STOPPED"
+          description: "Run cfha status with the sites file. The remedy: cfha explain WATCH_STOPPED"
           runbook: docs/messages.md#WATCH_STOPPED
       - alert: CfhaProblemVotersTooFew
         expr: "cfha_site_problem{code=\"VOTERS_TOO_FEW\"} == 1"
@@ -720,7 +720,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: a site cannot take over, because the service that votes on a takeover does not answer on that site, or answers on too few witnesses"
-          description: "Run cfha sites status. The remedy: cfha explain VOTERS_TOO_FEW"
+          description: "Run cfha status with the sites file. The remedy: cfha explain VOTERS_TOO_FEW"
           runbook: docs/messages.md#VOTERS_TOO_FEW
       - alert: CfhaProblemWitnessSilent
         expr: "cfha_site_problem{code=\"WITNESS_SILENT\"} == 1"
@@ -728,7 +728,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: a witness does not answer a site, so the pair tolerates fewer failures"
-          description: "Run cfha sites status. The remedy: cfha explain WITNESS_SILENT"
+          description: "Run cfha status with the sites file. The remedy: cfha explain WITNESS_SILENT"
           runbook: docs/messages.md#WITNESS_SILENT
       - alert: CfhaProblemVoterCannotRecord
         expr: "cfha_site_problem{code=\"VOTER_CANNOT_RECORD\"} == 1"
@@ -736,7 +736,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: the voting service of a site or a witness answers, but cannot write to its disk, so it would not vote for a takeover"
-          description: "Run cfha sites status. The remedy: cfha explain VOTER_CANNOT_RECORD"
+          description: "Run cfha status with the sites file. The remedy: cfha explain VOTER_CANNOT_RECORD"
           runbook: docs/messages.md#VOTER_CANNOT_RECORD
       - alert: CfhaProblemGateUnusable
         expr: "cfha_site_problem{code=\"GATE_UNUSABLE\"} == 1"
@@ -744,7 +744,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: a site could not admit its clients after a takeover, because nft or the service cfha-global-guard does not work there"
-          description: "Run cfha sites status. The remedy: cfha explain GATE_UNUSABLE"
+          description: "Run cfha status with the sites file. The remedy: cfha explain GATE_UNUSABLE"
           runbook: docs/messages.md#GATE_UNUSABLE
       - alert: CfhaProblemSitePaused
         expr: "cfha_site_problem{code=\"SITE_PAUSED\"} == 1"
@@ -752,7 +752,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: a site is paused, so it neither takes over nor repairs its server"
-          description: "Run cfha sites status. The remedy: cfha explain SITE_PAUSED"
+          description: "Run cfha status with the sites file. The remedy: cfha explain SITE_PAUSED"
           runbook: docs/messages.md#SITE_PAUSED
       - alert: CfhaProblemLossAboveLimit
         expr: "cfha_site_problem{code=\"LOSS_ABOVE_LIMIT\"} == 1"
@@ -760,7 +760,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: the standby site would not take over, because it may lack more commits than `failover.max_loss` or `failover.max_loss_mb` allows"
-          description: "Run cfha sites status. The remedy: cfha explain LOSS_ABOVE_LIMIT"
+          description: "Run cfha status with the sites file. The remedy: cfha explain LOSS_ABOVE_LIMIT"
           runbook: docs/messages.md#LOSS_ABOVE_LIMIT
       - alert: CfhaProblemFailbackPending
         expr: "cfha_site_problem{code=\"FAILBACK_PENDING\"} == 1"
@@ -768,7 +768,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: the second site is the primary, and without `failover.rejoin` the first site is never promoted automatically"
-          description: "Run cfha sites status. The remedy: cfha explain FAILBACK_PENDING"
+          description: "Run cfha status with the sites file. The remedy: cfha explain FAILBACK_PENDING"
           runbook: docs/messages.md#FAILBACK_PENDING
       - alert: CfhaProblemSiteArchive
         expr: "cfha_site_problem{code=\"SITE_ARCHIVE\"} == 1"
@@ -776,7 +776,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: the WAL archive of a site, or its copy on the other site, needs repair"
-          description: "Run cfha sites status. The remedy: cfha explain SITE_ARCHIVE"
+          description: "Run cfha status with the sites file. The remedy: cfha explain SITE_ARCHIVE"
           runbook: docs/messages.md#SITE_ARCHIVE
       - alert: CfhaProblemSiteStatusMissing
         expr: "cfha_site_problem{code=\"SITE_STATUS_MISSING\"} == 1"
@@ -784,5 +784,5 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: the HTTP health endpoint of a site gets no status of the pair"
-          description: "Run cfha sites status. The remedy: cfha explain SITE_STATUS_MISSING"
+          description: "Run cfha status with the sites file. The remedy: cfha explain SITE_STATUS_MISSING"
           runbook: docs/messages.md#SITE_STATUS_MISSING
