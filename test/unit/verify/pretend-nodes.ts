@@ -145,12 +145,19 @@ export function findCode(code: string, of: InspectionFacts): readonly RatedFindi
   return listFindings(judgeInspection(of)).filter((one) => one.code === code);
 }
 
-/** Returns the recorded CIB without a fence device, and with only these parameters of the agent. */
-export function formatCibWith(parameters: Readonly<Record<string, string>>): string {
+/**
+ * Returns the recorded CIB with only these parameters of the agent. It has no fence device, and a second node only if
+ * `peer` names one, so that an inspection of db1 contacts no other host.
+ */
+export function formatCibWith(parameters: Readonly<Record<string, string>>, peer?: string): string {
   const pairs = Object.entries(parameters).map(
     ([name, value]) => `<nvpair id="${name}" name="${name}" value="${escapeMarkup(value)}"/>`,
   );
-  return recorded
+  const cib =
+    peer === undefined
+      ? recorded.replaceAll(/<(node|node_state) id="2".*?<\/\1>/gs, '')
+      : recorded.replaceAll('db2', peer);
+  return cib
     .replace(/<primitive [^>]*class="stonith".*?<\/primitive>/s, '')
     .replace(/(?<=<instance_attributes id="postgresql-instance_attributes">).*?(?=<\/instance_attributes>)/s, () =>
       pairs.join(''),

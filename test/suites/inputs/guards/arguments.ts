@@ -81,10 +81,7 @@ async function testLogin(server: Server): Promise<void> {
       primary_conninfo_opt: options,
     };
     // The name of the other node is the directory of the server's socket.
-    const cibText = formatCibWith({ ...buildCibWithSecrets(server).postgres.attributes, ...login }).replaceAll(
-      'db2',
-      server.root,
-    );
+    const cibText = formatCibWith({ ...buildCibWithSecrets(server).postgres.attributes, ...login }, server.root);
     const { host } = await traceCall(server, inspectNodeCall, { cibText, resource: 'postgresql', node: 'db1' });
     return Object.values(host.refusedLogins)[0] ?? 'yes';
   };
