@@ -9,7 +9,7 @@ export type DocumentedMessage = {
   readonly code: string;
   /** The program that declares the code, such as `the agent`. Others may report it too. */
   readonly program: string;
-  /** The page with the anchor, such as `docs/messages.md`. */
+  /** The page of the manual that has the anchor. */
   readonly page: string;
   readonly anchor: string;
   /** The text, with placeholders such as `<node>` for its details. */

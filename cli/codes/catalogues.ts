@@ -13,7 +13,8 @@ import { fillPlaceholders, type DocumentedMessage } from '../../explain/document
 import { inspectionCodes } from '../../meta/status/inspection.ts';
 
 export type Meaning = Pick<DocumentedMessage, 'code' | 'text' | 'remedy'>;
-export type Catalogue = Pick<DocumentedMessage, 'program' | 'page'> & {
+export type Catalogue = {
+  readonly program: string;
   readonly meanings: readonly Meaning[];
   /** The codes of other catalogues that this program reports too. */
   readonly shared?: readonly string[];
@@ -38,55 +39,24 @@ function listBootstrapMessages(): readonly Meaning[] {
     });
 }
 
-export const messagesPage = 'docs/messages.md';
-
 export const catalogues = {
   agent: {
     program: 'the agent',
-    page: messagesPage,
     meanings: listAgentMessages(),
     shared: Object.keys(reasons).filter((code) => !Object.hasOwn(remedies, code)),
   },
-  status: {
-    program: 'cfha status',
-    page: messagesPage,
-    meanings: listProblems(statusCodes),
-  },
-  'sites-status': { program: 'cfha status', page: messagesPage, meanings: listProblems(siteProblems) },
-  bootstrap: {
-    program: 'cfha bootstrap',
-    page: messagesPage,
-    meanings: listBootstrapMessages(),
-    shared: sharedMessages,
-  },
-  verify: {
-    program: 'cfha verify',
-    page: 'docs/reference/checks.md',
-    meanings: listProblems(inspectionCodes),
-    shared: ['PASSFILE_UNUSABLE'],
-  },
-  health: {
-    program: 'the health endpoint',
-    page: messagesPage,
-    meanings: listProblems(healthReasons),
-    shared: sharedHealthReasons,
-  },
-  feed: {
-    program: 'cfha feed init',
-    page: messagesPage,
-    meanings: listProblems(feedFindings),
-    shared: sharedFeedFindings,
-  },
-  maintenance: {
-    program: 'cfha maintain-tables',
-    page: messagesPage,
-    meanings: listProblems(maintenanceAdvice),
-    shared: sharedAdvice,
-  },
+  status: { program: 'cfha status', meanings: listProblems(statusCodes) },
+  'sites-status': { program: 'cfha status', meanings: listProblems(siteProblems) },
+  bootstrap: { program: 'cfha bootstrap', meanings: listBootstrapMessages(), shared: sharedMessages },
+  verify: { program: 'cfha verify', meanings: listProblems(inspectionCodes), shared: ['PASSFILE_UNUSABLE'] },
+  health: { program: 'the health endpoint', meanings: listProblems(healthReasons), shared: sharedHealthReasons },
+  feed: { program: 'cfha feed init', meanings: listProblems(feedFindings), shared: sharedFeedFindings },
+  maintenance: { program: 'cfha maintain-tables', meanings: listProblems(maintenanceAdvice), shared: sharedAdvice },
 } as const satisfies Record<string, Catalogue>;
 
 export type Owner = keyof typeof catalogues;
 
 export const documentedMessages: readonly DocumentedMessage[] = Object.values<Catalogue>(catalogues).flatMap(
-  ({ program, page, meanings }) => meanings.map((meaning) => ({ ...meaning, program, page, anchor: meaning.code })),
+  ({ program, meanings }) =>
+    meanings.map((meaning) => ({ ...meaning, program, page: 'docs/messages.md', anchor: meaning.code })),
 );
