@@ -39,7 +39,10 @@ export const cfha = (): string => ourAgent().replace(/cfpgsql$/, 'cfha');
 /** As its unit would run it: as root here, it becomes the server's user itself. */
 export function serve(instance: Instance, at: number, options: readonly string[] = []): ChildProcess {
   const where = ['--socket', instance.folder, '--server-port', `${port}`, '--port', `${at}`, '--address', '127.0.0.1'];
-  return spawn(cfha(), ['serve', ...where, ...options], { cwd: '/', stdio: ['ignore', 'ignore', 'inherit'] });
+  return spawn(cfha(), ['serve', '--user', 'postgres', ...where, ...options], {
+    cwd: '/',
+    stdio: ['ignore', 'ignore', 'inherit'],
+  });
 }
 
 async function served(site: Site, instance: Instance): Promise<Served> {
