@@ -38,6 +38,10 @@ async function restoreDroppedTable(world: World): Promise<void> {
   });
   await expectJob(world, primary, { run, code: 1, says: /public.rows_restored exists/ });
   assert.equal(await readValue(primary, 'select array_agg(n) from rows_restored'), '{1,2}');
+  await sql(primary, 'create table whole as select 7 as n');
+  await sql(primary, 'drop table whole');
+  await expectJob(world, primary, { run: 'backup restore-table whole', code: 0, says: /public.whole_restored/ });
+  assert.equal(await readValue(primary, 'select array_agg(n) from whole_restored'), '{7}');
 }
 
 async function restoreFromTool(world: World, tool: ToolName): Promise<void> {
