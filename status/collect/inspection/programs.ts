@@ -14,10 +14,6 @@ export async function readOutput(exec: Exec, ...argv: Argv): Promise<string> {
   return stdout.trim();
 }
 
-export async function readUserName(exec: Exec, uid: number): Promise<string> {
-  return /^[^:]+/.exec(await readOutput(exec, 'getent', 'passwd', String(uid)))?.[0] ?? 'UNKNOWN';
-}
-
 /** Awaits the properties of an object, whose work runs at the same time. */
 export async function awaitAll<T extends Record<string, unknown>>(
   work: T,
