@@ -55,7 +55,7 @@ export function printPlan(plan: Plan, json: boolean, { out, err }: Output): void
 }
 
 /** Returns only the keys of a plan, from an object that may have more. */
-export function selectPlan(plan: Plan): object {
+export function selectPlan(plan: Plan) {
   if ('nothing' in plan) return { nothing: plan.nothing };
   if ('refused' in plan) return { refused: plan.refused, todo: plan.todo };
   const { wait, warnings, transactions, loses } = plan;

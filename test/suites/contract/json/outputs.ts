@@ -34,7 +34,7 @@ const printed: readonly Output[] = [
   { name: 'bootstrap', paths: ['bootstrap/engine/output/printer.ts'], at: /^line\(/, after: 'event' },
   { name: 'day-two', paths: ['lib/command/plan.ts'] },
   { name: 'day-two', paths: ['roles/change/'], at: /^report\(/, after: 'event' },
-  { name: 'day-two event=plan', paths: ['roles/change/'], at: /^(shown|refusal) = / },
+  { name: 'day-two', paths: ['lib/command/plan.ts'], ...reported },
   { name: 'migrate', paths: ['migrate/'], at: /^report\(/, after: 'event' },
   {
     name: 'verify --undo',

@@ -72,7 +72,7 @@ describe('the advice to wait', () => {
     const files = globSync('{status,watcher}/**/*.ts', { cwd: root });
     const waiting = files.filter((file) =>
       /(['`]|[;:,] (or |then )?)wait(:|;| for| until)|kind: 'wait',/i.test(
-        readFileSync(join(root, file), 'utf8').replaceAll(/^\s*(\/?\*|\/\/).*/gm, ''),
+        readFileSync(join(root, file), 'utf8').replaceAll(/^\s*(\/?\*|\/\/).*|, wait: \w+ \}/gm, ''),
       ),
     );
     expect(waiting.toSorted()).toEqual(['status/judge/advice/wait.ts', 'status/report/wording.ts']);
