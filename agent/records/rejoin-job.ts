@@ -60,5 +60,6 @@ export function describeJobFailure(resource: string, recorded: Reason | undefine
   }
   const { code, ...details } = recorded;
   if (translateCode(code) === code) return recorded;
-  return { code: 'REJOIN_FAILED', step, message: [translateCode(code), ...Object.values(details)].join(': ') };
+  const words = Object.values(details).filter((detail) => typeof detail === 'string');
+  return { code: 'REJOIN_FAILED', step, message: [translateCode(code), ...words].join(': ') };
 }

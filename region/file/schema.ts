@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { declareSshKeys } from '../../lib/config-file/ssh-values.ts';
 import { duration } from '../../lib/config-file/unit-values.ts';
 import { defaultFailureTimeoutSeconds } from '../../meta/watcher.ts';
-import { acceptableCodes, differenceIdPattern, retiredAcceptableCodes, translateAcceptedCode } from '../messages.ts';
+import { acceptSchema } from './schema/accept.ts';
 import { isHostNameOrDomain } from './schema/access.ts';
 import { agentSchema } from './schema/agent.ts';
 import { fencingSchema } from './schema/fencing.ts';
@@ -28,8 +28,6 @@ import {
   text,
   trueOrFalse,
   valueList,
-  registerExpectedValue,
-  formatSuggestion,
 } from '../../lib/config-file/values.ts';
 import { postgresSchema } from './schema/postgres.ts';
 import {
@@ -48,18 +46,6 @@ import { monitoringSchema, feedServiceSchema, poolersSchema } from './schema/mon
 import { maintenanceSchema, scanSchema } from '../../lib/jobs/settings.ts';
 import { regionBackupSchema } from './schema/repository.ts';
 import { declareTurnOffKey } from '../../lib/config-file/turn-off-key.ts';
-import { findClosestWord } from '../../lib/host/did-you-mean.ts';
-
-const [firstCode = '', ...moreCodes] = [...acceptableCodes, ...retiredAcceptableCodes];
-const acceptedText = 'the code of a warning or a note, or the id of a difference';
-const describeAcceptable = ({ input }: { input?: unknown }): string =>
-  acceptedText + formatSuggestion(findClosestWord(String(input), acceptableCodes));
-const accepted = registerExpectedValue(
-  z.union([oneOf([firstCode, ...moreCodes]), z.string().regex(differenceIdPattern, { error: describeAcceptable })], {
-    error: describeAcceptable,
-  }),
-  acceptedText,
-);
 
 export const regionFileSchema = mapping({
   region: key(
@@ -263,9 +249,7 @@ export const regionFileSchema = mapping({
     'the limits of each drill',
   ),
   accept: key(
-    valueList(accepted, 'a list of codes', [0, 100])
-      .overwrite((codes) => codes.flatMap(translateAcceptedCode))
-      .default([]),
+    acceptSchema,
     'warnings of the preflight that are accepted, and notes that are hidden ([codes](messages.md#warnings-of-the-preflight))',
     'none',
   ),
