@@ -4,11 +4,9 @@ import { statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import type { ChangeEntry } from '../../../lib/changes/entry.ts';
-import { readChanges } from '../../../lib/changes/store.ts';
 import { realPath } from '../../../lib/host/files/disk.ts';
 import { resolveConfiguredPath } from '../../../lib/host/files/transfer.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
-import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { getErrorCode } from '../../../lib/host/system-error.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { listSecrets, type RegionContext } from '../../context.ts';
@@ -24,7 +22,8 @@ import { completeRecordedFile } from '../../../region/file/safe-defaults.ts';
 import { compareSecret, listSecretPlaces, listSourcedSecrets, type NamedSecret, type SecretState } from './secrets.ts';
 import { parseChosenSettings } from './settings.ts';
 import { locateStamp, readStamp, sealSecret, type Stamp } from './stamp.ts';
-import { listMissed, selectApplications, type SecretEvidence } from './undone.ts';
+import { readApplications } from './applications.ts';
+import { listMissed, type SecretEvidence } from './undone.ts';
 
 /** What a review needs of a run. */
 export type ReviewedRun = Pick<BootstrapRunContext, 'context' | 'changedNodes' | 'log'> &
@@ -46,20 +45,11 @@ export type Comparison = Readonly<{
   settingsFile: PresentFile | undefined;
 }>;
 
-async function readApplications({ hosts }: ReviewedRun, facts: Facts): Promise<readonly ChangeEntry[]> {
-  const names = Object.keys(facts.hosts);
-  const { entries, missing } = await readChanges({ names, run: hosts.run });
-  const [first] = missing;
-  if (first !== undefined && missing.length === names.length)
-    throw new OperationalError(`${first.node}: the record of changes cannot be read: ${first.problem}`);
-  return selectApplications(entries);
-}
-
 /** `facts`: those of the nodes that have the region's data. */
 export async function compareWithRegion(run: ReviewedRun, facts: Facts): Promise<Comparison> {
   const { context } = run;
   const { file } = run.request;
-  const entries = await readApplications(run, facts);
+  const entries = await readApplications({ names: Object.keys(facts.hosts), run: run.hosts.run });
   const files = await readPresentFiles(context, run.hosts, facts);
   const settingsFile = files.find(
     ({ path, present, wanted }) => path === settingsFilePath(context.layout) && present !== wanted,

@@ -1,11 +1,11 @@
 // Finds what earlier region files have granted to roles, so that a later file can revoke it.
 import type { ChangeEntry } from '../../../lib/changes/entry.ts';
-import { readChanges } from '../../../lib/changes/store.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
 import { addApplicationKeys } from '../../../region/file/application-keys.ts';
 import { toList, toMapping, toText } from '../../../region/file/consistency/untyped-values.ts';
 import { rolesSchema } from '../../../region/file/schema/roles.ts';
 import type { WantedRole } from '../../database/roles.ts';
+import { readApplications } from './applications.ts';
 import { parseContent } from './file-differences.ts';
 import { selectApplications } from './undone.ts';
 
@@ -14,7 +14,7 @@ export async function readFormerRoles(
   names: readonly string[],
   region: string,
 ): Promise<readonly WantedRole[]> {
-  return listFormerRoles((await readChanges({ names, run: hosts.run })).entries, region);
+  return listFormerRoles(await readApplications({ names, run: hosts.run }), region);
 }
 
 /**

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import { listFormerRoles } from '../../../../../bootstrap/engine/applied/former-roles.ts';
+import { listFormerRoles, readFormerRoles } from '../../../../../bootstrap/engine/applied/former-roles.ts';
 import type { ChangeEntry } from '../../../../../lib/changes/entry.ts';
 
 const applied = (role: string, outcome: ChangeEntry['outcome'], region = 'dc1') =>
@@ -19,4 +19,11 @@ it.each<[string, ChangeEntry[], string[]]>([
   ['no other region that the machine has served', [applied('anna', 'done', 'dc2')], []],
 ])('the rights to revoke come from %s', (_, entries, names) => {
   expect(listFormerRoles(entries, 'dc1').map(({ name }) => name)).toEqual(names);
+});
+
+it('refuses if the record of no node can be read, as nothing would be revoked', async () => {
+  const run = () => Promise.resolve({ code: 1, stdout: '', stderr: 'Input/output error' });
+  await expect(readFormerRoles({ run }, ['db1', 'db2'], 'dc1')).rejects.toThrow(
+    'db1: the record of changes cannot be read: Input/output error',
+  );
 });
