@@ -32,7 +32,7 @@ function migrateSentence(text: string, code: string | undefined): LoggedValues {
       if (text.includes('with everything that its primary wrote')) return { holds: 'all' };
       return { holds: text.includes('with every commit that was acknowledged') ? 'synchronous' : 'unknown' };
     case 'UNLOCKED':
-      return /^the lock of a former primary is removed, because the WAL here ends at /.test(text)
+      return text.startsWith('the lock of a former primary is removed, because the WAL here ends at ')
         ? { lostBytes: 0 }
         : {};
     case 'REWINDING':
