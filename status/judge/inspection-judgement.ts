@@ -34,17 +34,25 @@ export type InspectionFacts = Readonly<{
 }>;
 
 export function judgeInspection(facts: InspectionFacts): readonly RatedVerdict[] {
-  const inspection = deriveInspection(facts);
-  const [first = judgeConditions(inspection).verdicts, ...others] = facts.statuses;
+  const region = deriveInspection(facts);
+  const [first = judgeConditions(region).verdicts, ...others] = facts.statuses;
   const ofStatus = first
     .filter(({ name }) => isSelected(name, facts.cib))
     .map((verdict) => rateVerdict(others.reduce(addLocalFindings, verdict)))
-    .map((verdict) => ({ ...verdict, findings: verdict.findings.map((one) => excuseReader(inspection.view, one)) }));
+    .map((verdict) => ({ ...verdict, findings: verdict.findings.map((one) => excuseReader(region.view, one)) }));
+  const inspection = { ...region, reported: ofStatus.flatMap(({ findings }) => findings) };
   const own = inspectionConditions.map((one) => rateVerdict(judgeCondition(one, 'upkeep', inspection), one.severity));
   return [...ofStatus, ...own];
 }
 
-function deriveInspection({ cib, hosts, unreachable, measurements, drift, now }: InspectionFacts): Inspection {
+function deriveInspection({
+  cib,
+  hosts,
+  unreachable,
+  measurements,
+  drift,
+  now,
+}: InspectionFacts): Omit<Inspection, 'reported'> {
   const [first] = hosts;
   const corosync = first && parseCorosyncConf(first.corosyncConf);
   const serving = hosts.filter((host): host is ServingHost => host.server !== undefined);

@@ -18,6 +18,8 @@ export type Inspection = Region & {
   readonly unreachable: Readonly<Record<string, string>> | undefined;
   /** The differences from the region file; undefined without that comparison. */
   readonly drift: readonly string[] | undefined;
+  /** What the status has found, a moment after the CIB and the hosts were read. */
+  readonly reported: readonly AnyFinding[];
 };
 
 /** A fault that the status reports too has the status's code, also where only an inspection sees it. */

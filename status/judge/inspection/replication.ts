@@ -1,7 +1,7 @@
 // Whether each node could follow each other one after a failover, with its logins, its files and the WAL. Pure.
 import { quoted } from '../../../lib/host/processes/shell.ts';
 import { getOwn } from '../../../lib/own-property.ts';
-import { findNode, getAttribute, isStreaming } from '../../../lib/pacemaker/cib/region-view.ts';
+import { findNode, isStreaming } from '../../../lib/pacemaker/cib/region-view.ts';
 import { formatNodeSlotName, isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import { getReplayDelaySeconds } from '../../../lib/pacemaker/node-roles.ts';
 import { standbyLimitNames } from '../../../lib/postgres/settings/standby-limits.ts';
@@ -46,10 +46,11 @@ export function findBlockedFutureStreams(inspection: Inspection): Findings {
 }
 
 /** The status learns of a pause from cfha's agent, at its next monitor. PostgreSQL itself pauses for a low limit. */
-export function findPausedReplays({ serving = [], view }: Inspection): Findings {
+export function findPausedReplays({ serving = [], reported }: Inspection): Findings {
   const ofPrimary = serving.find(({ server }) => !server.isStandby)?.server.settings ?? {};
   return serving
-    .filter(({ node, server }) => server.isReplayPaused && !getAttribute(view, findNode(view, node), 'obstacle'))
+    .filter(({ server }) => server.isReplayPaused)
+    .filter(({ node }) => !reported.some((one) => one.code === 'STANDBY_HINDERED' && one.node === node))
     .map(({ node, server: { settings } }) => {
       const low = standbyLimitNames.filter((name) => Number(settings[name]) < Number(ofPrimary[name]));
       const causes = low.map(

@@ -224,7 +224,8 @@ describe('the conditions of cfha verify', () => {
     const names = verdicts.filter(({ state }) => state === 'broken').map(({ name }) => name);
     expect(inspectionConditions.filter(({ name }) => !names.includes(name))).toEqual([]);
     const codes = verdicts.flatMap(({ findings }) => findings.map(({ code }) => code));
-    expect(Object.keys(inspectionCodes).filter((code) => !codes.includes(code))).toEqual([]);
+    // Only a pair has witnesses: see pair.test.ts.
+    expect(Object.keys(inspectionCodes).filter((code) => !codes.includes(code))).toEqual(['WITNESSES_MISSING']);
   });
 
   it('have unique names', () => {
@@ -310,6 +311,17 @@ describe('the conditions of cfha verify', () => {
       expect(broken(facts({}, cib))).not.toContain('SECRET_IN_CIB');
     },
   );
+
+  it('report a paused replay once, if the agent notices it during the inspection', () => {
+    const noticed = recorded.replace(
+      'value="HS:async"/>',
+      '$&<nvpair id="o" name="postgresql-obstacle" value="REPLAY_PAUSED: paused"/>',
+    );
+    const { hosts } = two({}, { server: aServer({ isStandby: true, isReplayPaused: true }) });
+    expect(findCode('STANDBY_HINDERED', facts({ hosts, statuses: seenOn('db2', {}, noticed).statuses }))).toHaveLength(
+      1,
+    );
+  });
 
   it('name the setting that pauses the replay, and advise against resuming it', () => {
     const standby = aServer({ isStandby: true, isReplayPaused: true });
