@@ -6,7 +6,7 @@ const programs = `^(${folders.join('|')})/`;
 
 /** The decisions, which are pure whatever their headers say. */
 const core =
-  '^(meta/|packaging/(package-contents|deb|rpm|notices|sbom)|agent/(snapshot|table|steps|reasons|decide|rules/)|bootstrap/(plan\\.|look/facts|cluster/(cib|health)/|.*goals?[./])|region/messages|(backup|feed|maintenance)/rules/|watcher/act/rules|status/judge/configuration/|sites/(rules/|status/(pair-report|site-summary)|gate/record|lease/(majority|voter)\\.|wal-retention/policy)|diagnose/(diagnosis|text)|verify/(drills/(drill\\.|result|state-differences)|region/(drill|observation|situation)|measure/|report/|sites/(drill|site-loss-drills|observation)))';
+  '^(meta/|packaging/(package-contents|deb|rpm|notices|sbom)|agent/(snapshot|table|steps|reasons|decide|rules/)|bootstrap/(plan\\.|look/facts|cluster/(cib|health)/|.*goals?[./])|region/messages|(backup|feed|operate/maintenance)/rules/|watcher/act/rules|status/judge/configuration/|sites/(rules/|status/(pair-report|site-summary)|gate/record|lease/(majority|voter)\\.|wal-retention/policy)|verify/(diagnose/(diagnosis|text)|drills/(drill\\.|result|state-differences)|region/(drill|observation|situation)|measure/|report/|sites/(drill|site-loss-drills|observation)))';
 
 function claimsPurity(file) {
   const [header] = /^(\/\/.*\n)*/.exec(readFileSync(`${__dirname}/${file}`, 'utf8'));
@@ -29,7 +29,7 @@ const doors = [
 ];
 
 /** What only presents the report on a region (`status/report/`). */
-const presenters = ['^(serve|status/present)/', '^history/recorder/events\\.ts$'];
+const presenters = ['^status/(serve|present)/', '^status/history/recorder/events\\.ts$'];
 
 const directions = folders.flatMap((folder) => {
   const closed = folders.filter((other) => other !== folder && !allowedImports.get(folder).includes(other));
@@ -72,13 +72,31 @@ module.exports = {
       name: 'a-site-runs-without-bootstrap',
       severity: 'error',
       from: { path: '^sites/', pathNot: '^sites/(bootstrap|remote)/' },
-      to: { path: '^(bootstrap|update|sites/bootstrap|sites/remote)/' },
+      to: { path: '^(bootstrap|operate|sites/bootstrap|sites/remote)/' },
     },
     {
       name: 'a-backup-runs-on-one-node',
       severity: 'error',
       from: { path: '^backup/', pathNot: '^backup/restore-region/' },
-      to: { path: '^(update|backup/restore-region)/' },
+      to: { path: '^(operate|backup/restore-region)/' },
+    },
+    {
+      name: 'a-node-runs-without-bootstrap',
+      severity: 'error',
+      from: { path: '^(watcher|operate/(roles|migrate|maintenance))/' },
+      to: { path: '^(bootstrap|region|operate/update)/' },
+    },
+    {
+      name: 'the-status-knows-none-of-its-users',
+      severity: 'error',
+      from: { path: '^status/', pathNot: '^status/(history|explain|serve)/' },
+      to: { path: '^status/(history|explain|serve)/' },
+    },
+    {
+      name: 'plumbing-knows-no-node-call',
+      severity: 'error',
+      from: { path: '^lib/', pathNot: '^lib/node/' },
+      to: { path: '^lib/node/' },
     },
     {
       name: 'presenters-ask-only-the-model',

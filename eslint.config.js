@@ -10,12 +10,11 @@ const programs = productFolders.map((folder) => `${folder}/**`);
 /** The code that copies, moves, removes or vouches for data. */
 const dataPaths = [
   'backup',
-  'wal',
-  'maintenance',
-  'update',
+  'operate/maintenance',
+  'operate/update',
   'lib/jobs',
-  'node/data',
-  'node/follower',
+  'lib/node/data',
+  'lib/node/follower',
   'bootstrap/source/copy',
   'bootstrap/source/follower',
   'bootstrap/source/goals',
@@ -174,7 +173,7 @@ export default tseslint.config(
   },
   {
     files: programs,
-    ignores: ['**/main.ts', 'cli/entry.ts', 'cli/bundles.ts', 'wal/file-call.ts', 'lib/host/**'],
+    ignores: ['**/main.ts', 'cli/entry.ts', 'cli/bundles.ts', 'backup/wal/file-call.ts', 'lib/host/**'],
     rules: {
       'no-restricted-globals': [
         'error',
@@ -224,17 +223,17 @@ export default tseslint.config(
       'lib/host/files/named-pipe.ts',
       'lib/host/files/bounded-read.ts',
       'lib/host/storage/*.ts',
-      'wal/disk.ts',
+      'backup/wal/disk.ts',
       // /run and /var/log, which are root's alone; a terminal; a directory for one call of ssh.
       'lib/host/files/file-lock.ts',
       'lib/host/log.ts',
       'lib/host/secrets/secret-input.ts',
       'lib/host/ssh/shared-connections.ts',
       // Where an administrator names the file, with that administrator's rights.
-      'init/secret-files.ts',
+      'bootstrap/init/secret-files.ts',
       'verify/report-files.ts',
       // cfha wal and cfha backup have become the server's user before.
-      'wal/archive-changes.ts',
+      'backup/wal/archive-changes.ts',
       'backup/work-directory.ts',
       // The pair of sites: root's own folders and names in /usr/sbin, and folders by asPathOwner.
       'sites/commands/failback-folder.ts',
@@ -275,7 +274,7 @@ export default tseslint.config(
   {
     files: programs,
     // cfha init asks for the values of a region file.
-    ignores: ['lib/command/change.ts', 'init/**'],
+    ignores: ['lib/command/change.ts', 'bootstrap/init/**'],
     rules: { 'cfha/no-own-consent': 'error' },
   },
   {
@@ -298,7 +297,7 @@ export default tseslint.config(
       'meta/status/problems.ts',
       'region/messages.ts',
       'scripts/faults.ts',
-      'serve/metrics/declarations.ts',
+      'status/serve/metrics/declarations.ts',
       'test/harness/bootstrap/provocations.ts',
     ],
     rules: { 'max-lines': 'off' },

@@ -1,7 +1,7 @@
 // Formats a backup for the output of `cfha backup`.
 import { formatLsn } from '../lib/postgres/wal/lsn.ts';
 import { formatSize } from '../lib/units/size.ts';
-import type { Backup } from '../wal/archive-contents/backups.ts';
+import type { Backup } from './wal/archive-contents/backups.ts';
 import { formatTime, isInTimelineHistory, type Lineage } from './rules/target.ts';
 
 export function buildBackupJson(backup: Backup, lineage: Lineage): object {

@@ -4,7 +4,7 @@ import { timeOfDayMs } from '../lib/host/clock.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import type { Job } from '../lib/jobs/job.ts';
 import { maxJobAgeSeconds } from '../meta/job-results.ts';
-import type { Backup } from '../wal/archive-contents/backups.ts';
+import type { Backup } from './wal/archive-contents/backups.ts';
 import { formatEndTime } from './backup-text.ts';
 import { listHistoryFaults } from './integrity/history.ts';
 import { verifyBackups } from './integrity/verification.ts';

@@ -8,7 +8,7 @@ import { getOwnPid } from '../lib/host/processes/processes.ts';
 import type { Job } from '../lib/jobs/job.ts';
 import { lowerPriority, formatLastOutputLines, locateProgram, tryProgram } from '../lib/jobs/programs.ts';
 import { formatSize } from '../lib/units/size.ts';
-import type { Backup } from '../wal/archive-contents/backups.ts';
+import type { Backup } from './wal/archive-contents/backups.ts';
 import { findNewestMarker, planMarker } from './markers.ts';
 import { examineDatabases, readAllRows } from './recovery/databases.ts';
 import { locateRestoredData } from './recovery/plan.ts';

@@ -4,7 +4,7 @@ import { timeOfDayMs } from '../lib/host/clock.ts';
 import { describeError, type Job } from '../lib/jobs/job.ts';
 import { queryServer, queryServerStatus } from '../lib/jobs/server.ts';
 import { readText, requireRow } from '../lib/postgres/client/row.ts';
-import type { Backup } from '../wal/archive-contents/backups.ts';
+import type { Backup } from './wal/archive-contents/backups.ts';
 import { findNewestMarker } from './markers.ts';
 import { describeLostEnd, type ArchiveClaims } from './rules/archive-end.ts';
 import { listFailoverGap, listMissingSegments } from './rules/coverage.ts';

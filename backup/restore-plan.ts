@@ -2,7 +2,7 @@
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { describeError, type Job } from '../lib/jobs/job.ts';
 import type { ServerSettings } from '../lib/postgres/second-server/settings.ts';
-import type { Backup } from '../wal/archive-contents/backups.ts';
+import type { Backup } from './wal/archive-contents/backups.ts';
 import { formatEndTime } from './backup-text.ts';
 import { repairStore } from './integrity/repair.ts';
 import { findWalDamage } from './integrity/wal-check.ts';

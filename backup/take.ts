@@ -4,7 +4,7 @@ import { timeOfDayMs } from '../lib/host/clock.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { describeError, type Job } from '../lib/jobs/job.ts';
 import { surveyFiles } from '../lib/jobs/lost-files/live-server.ts';
-import type { Backup } from '../wal/archive-contents/backups.ts';
+import type { Backup } from './wal/archive-contents/backups.ts';
 import { buildBackupJson, formatBackup } from './backup-text.ts';
 import { describeExpiry, expireBackups, holdIntactBackup } from './integrity/expiry.ts';
 import { findBackupDamage } from './integrity/verification.ts';

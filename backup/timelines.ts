@@ -5,7 +5,7 @@ import { queryServerStatus } from '../lib/jobs/server.ts';
 import { buildHistoryFileName } from '../lib/postgres/wal/timeline-history.ts';
 import { isSegmentName } from '../lib/postgres/wal/wal-files.ts';
 import { parseWalName } from '../lib/postgres/wal/wal-names.ts';
-import type { Backup } from '../wal/archive-contents/backups.ts';
+import type { Backup } from './wal/archive-contents/backups.ts';
 import { readArchivedHistory, readLocalHistory, recoverHistory } from './integrity/history.ts';
 import { isInHistory } from './rules/coverage.ts';
 import { formatTime, isInTimelineHistory, type Lineage } from './rules/target.ts';

@@ -2,7 +2,7 @@
 // querying a running region.
 import { readByteRange } from '../lib/host/files/bounded-read.ts';
 import type { Output } from '../lib/host/terminal.ts';
-import type { SavedOutputOptions, ReportedCommand } from '../report/answers.ts';
+import type { SavedOutputOptions, ReportedCommand } from '../verify/support-report/answers.ts';
 
 type ReportArchiveOptions = Omit<SavedOutputOptions, 'file'> & { readonly file: string | undefined };
 
@@ -16,7 +16,7 @@ export async function printFromReportArchive(
   output: Output,
 ): Promise<number | undefined> {
   if (!isArchive(file)) return undefined;
-  return (await import('../report/answers.ts')).printSavedOutput(command, { ...options, file }, output);
+  return (await import('../verify/support-report/answers.ts')).printSavedOutput(command, { ...options, file }, output);
 }
 
 /** The marks by which gzip and tar recognise their files. */

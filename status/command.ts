@@ -2,7 +2,7 @@
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import type { Output } from '../lib/host/terminal.ts';
-import { readFollowerRecord } from '../node/follower/record.ts';
+import { readFollowerRecord } from '../lib/node/follower/record.ts';
 import { askForFenceTest } from './collect/fencing/test-files.ts';
 import { describeOwnUnfinished } from './collect/work.ts';
 import { formatMoveStatus, readMoveStatus } from './move.ts';

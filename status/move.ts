@@ -3,9 +3,9 @@ import { asServiceUser } from '../lib/host/files/as-owner.ts';
 import { readTextIfSmall } from '../lib/host/files/bounded-read.ts';
 import type { Exec } from '../lib/host/processes/exec.ts';
 import { findPassword } from '../lib/postgres/client/passfile.ts';
-import { readOldServer, type OldServerState } from '../node/follower/old-server.ts';
-import { findOwner, type FollowerRecord } from '../node/follower/record.ts';
-import { canResume, describeStream, judgeStream, type Stream } from '../node/follower/stream.ts';
+import { readOldServer, type OldServerState } from '../lib/node/follower/old-server.ts';
+import { findOwner, type FollowerRecord } from '../lib/node/follower/record.ts';
+import { canResume, describeStream, judgeStream, type Stream } from '../lib/node/follower/stream.ts';
 
 export type MoveStatus = Readonly<{
   code: 4;

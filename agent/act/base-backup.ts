@@ -9,7 +9,7 @@ import {
   removeReplacedData,
   replaceData,
   type FailedProgram,
-} from '../../node/data/replace-data.ts';
+} from '../../lib/node/data/replace-data.ts';
 import { extractErrorDetails, expectSuccess, extractErrors } from '../../lib/postgres/client/libpq/stderr.ts';
 import { deleteFailedBackupRecord, recordFailedBackup } from '../records/failed-base-backup.ts';
 import type { FailedBackup } from '../snapshot.ts';

@@ -5,7 +5,7 @@ import { referToCall } from '../../lib/host/node-calls/call.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { execAs } from '../../lib/host/identity.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
-import type { nodeFilesCall } from '../../node/data/node-files.ts';
+import type { nodeFilesCall } from '../../lib/node/data/node-files.ts';
 import { classifyMissingData } from '../../lib/postgres/data/data-directory.ts';
 import { buildPreservedWalPath } from '../look/rejoin-facts.ts';
 import { readStartedRewind } from '../records/rewind.ts';

@@ -9,7 +9,7 @@ import { execAs } from '../../lib/host/identity.ts';
 import { hasSystemd } from '../../lib/host/processes/systemd.ts';
 import { parseSourceSize, sourceSizeArgv, type SourceSize } from '../../lib/postgres/data/base-backup.ts';
 import { classifyMissingData, buildDataPaths } from '../../lib/postgres/data/data-directory.ts';
-import { inspectRoomForCopy, type DataReplacement } from '../../node/data/replace-data.ts';
+import { inspectRoomForCopy, type DataReplacement } from '../../lib/node/data/replace-data.ts';
 import { readConfiguredValues } from '../../lib/postgres/data/crash-recovery.ts';
 import { UnreadableSettings } from '../../lib/postgres/settings/config-files.ts';
 import { parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';

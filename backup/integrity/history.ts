@@ -9,7 +9,7 @@ import {
   parseFollowedHistory,
   type EarlierTimeline,
 } from '../../lib/postgres/wal/timeline-history.ts';
-import { isOwnTimeline, parseAncestors } from '../../wal/archive-contents/lineage.ts';
+import { isOwnTimeline, parseAncestors } from '../wal/archive-contents/lineage.ts';
 import { listUsableBackups, type Lineage, type StoreBackup } from '../rules/target.ts';
 import { catchToolError, ToolError } from '../tools/external/program.ts';
 import type { BackupTool } from '../tools/tool.ts';

@@ -1,7 +1,7 @@
 // The plan of one restore, and the places of its files.
 import { join } from 'node:path';
 import type { ServerSettings } from '../../lib/postgres/second-server/settings.ts';
-import type { Backup } from '../../wal/archive-contents/backups.ts';
+import type { Backup } from '../wal/archive-contents/backups.ts';
 import type { Marker } from '../rules/marker.ts';
 import type { RestoreTarget } from '../rules/target.ts';
 import type { BackupStore } from '../store.ts';

@@ -8,7 +8,7 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { describeError } from '../../lib/jobs/job.ts';
 import type { MovedDirectory } from '../../lib/postgres/second-server/confinement.ts';
 import { makePrivateDirectory, removeTree } from '../work-directory.ts';
-import { isFreeLocation } from '../../node/data/free-location.ts';
+import { isFreeLocation } from '../../lib/node/data/free-location.ts';
 import { locateRestoredData, type RecoveryPlan } from './plan.ts';
 
 /** The name of a staged tablespace within its location: while the restore runs, and afterwards. */

@@ -7,7 +7,7 @@ import { defineNodeCall } from '../../lib/host/node-calls/call.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { limits } from '../../lib/limits.ts';
 import { removeConfigLines } from '../../lib/postgres/settings/config-text.ts';
-import { discardDirectory } from '../../node/data/volumes.ts';
+import { discardDirectory } from '../../lib/node/data/volumes.ts';
 
 /**
  * For a node that has lost its data directory. `cfha backup restore` has replaced postgresql.auto.conf by settings that

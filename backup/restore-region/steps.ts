@@ -5,10 +5,10 @@ import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
 import { parseJson } from '../../lib/json.ts';
 import { getAttribute, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { formatSize } from '../../lib/units/size.ts';
-import { existCall } from '../../node/facts/paths.ts';
-import { listEarlierDataSteps } from '../../update/cluster-steps.ts';
-import type { Restore } from '../../update/plan.ts';
-import { createStep, refuseIf, type Procedure, type Step } from '../../update/procedure.ts';
+import { existCall } from '../../lib/node/facts/paths.ts';
+import { listEarlierDataSteps } from '../../operate/update/cluster-steps.ts';
+import type { Restore } from '../../operate/update/plan.ts';
+import { createStep, refuseIf, type Procedure, type Step } from '../../operate/update/procedure.ts';
 import {
   callAsPostgres,
   listNodes,
@@ -16,7 +16,7 @@ import {
   readView,
   runOn,
   type ConnectedRegion,
-} from '../../update/region.ts';
+} from '../../operate/update/region.ts';
 import {
   copyConfigurationFiles,
   locateFormerData,
@@ -24,9 +24,9 @@ import {
   createDirectorySwapStep,
   type OwnRollback,
   runSwapStep,
-} from '../../update/replacement.ts';
-import { expectRoom, measureData } from '../../update/room.ts';
-import { listStoppingSteps } from '../../update/stopping/steps.ts';
+} from '../../operate/update/replacement.ts';
+import { expectRoom, measureData } from '../../operate/update/room.ts';
+import { listStoppingSteps } from '../../operate/update/stopping/steps.ts';
 import { discardFailedCall, useBackupSettingsCall } from './restored-data.ts';
 
 const restoreArgv = ({ target, settings }: Procedure, ...options: readonly string[]): Argv => [

@@ -2,7 +2,7 @@
 // that could be seen.
 import type { Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { isSegmentName } from '../../lib/postgres/wal/wal-files.ts';
-import type { Backup } from '../../wal/archive-contents/backups.ts';
+import type { Backup } from '../wal/archive-contents/backups.ts';
 import { findArchiveEnd, findSegmentStart, isInHistory, nameSegmentAt, type ArchivedWal } from './coverage.ts';
 import type { Marker } from './marker.ts';
 import type { Lineage } from './target.ts';

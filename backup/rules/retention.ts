@@ -1,7 +1,7 @@
 // Decides which backups expire. A restore must be able to reach every time in the last `keep_days` days on the current
 // timeline, provided that a backup precedes that time. `cfha wal prune` retains all WAL from the oldest remaining
 // backup on.
-import type { Backup } from '../../wal/archive-contents/backups.ts';
+import type { Backup } from '../wal/archive-contents/backups.ts';
 import { isInTimelineHistory, selectBackup, type Lineage, type StoreBackup } from './target.ts';
 
 export const dayMs = 86_400_000;

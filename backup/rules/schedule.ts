@@ -2,7 +2,7 @@
 // work of its new role.
 import type { BackupSettings } from '../../lib/jobs/settings.ts';
 import type { JobResult } from '../../meta/job-results.ts';
-import type { Backup } from '../../wal/archive-contents/backups.ts';
+import type { Backup } from '../wal/archive-contents/backups.ts';
 import { dayMs } from './retention.ts';
 
 export type ScheduleFacts = {

@@ -3,7 +3,7 @@ import { formatLimit, limits } from '../../lib/limits.ts';
 import { formatLsn, parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
 import type { TimelineHistory } from '../../lib/postgres/wal/timeline-history.ts';
 import { parseTime } from '../../lib/units/time.ts';
-import type { Backup } from '../../wal/archive-contents/backups.ts';
+import type { Backup } from '../wal/archive-contents/backups.ts';
 
 export type RestoreTarget =
   | { readonly kind: 'latest' }

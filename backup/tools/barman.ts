@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { listDirectory } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Job } from '../../lib/jobs/job.ts';
-import type { Backup } from '../../wal/archive-contents/backups.ts';
+import type { Backup } from '../wal/archive-contents/backups.ts';
 import { writeMarker } from '../markers.ts';
 import { openArchive, storeWalFile } from './barman/archive.ts';
 import { measureTablespaces, query, readCatalog, type Barman, type Catalog, type Chain } from './barman/catalog.ts';

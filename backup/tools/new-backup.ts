@@ -17,13 +17,8 @@ import type { Row } from '../../lib/postgres/client/session.ts';
 import { baseBackupOptions, formatTablespaceMapping } from '../../lib/postgres/data/base-backup.ts';
 import { isNoPauseSql } from '../../lib/postgres/summarizer/pause-line.ts';
 import { formatSize } from '../../lib/units/size.ts';
-import { requireSameSystemId } from '../../wal/archive-changes.ts';
-import {
-  formatBackupDescription,
-  buildBackupsPath,
-  lsnSchema,
-  type Backup,
-} from '../../wal/archive-contents/backups.ts';
+import { requireSameSystemId } from '../wal/archive-changes.ts';
+import { formatBackupDescription, buildBackupsPath, lsnSchema, type Backup } from '../wal/archive-contents/backups.ts';
 import { expectFreeSpace, removeTree, withWorkDirectory, writePrivateFile } from '../work-directory.ts';
 import { buildBackupDataPath, serverRecordName, verifyArgv, type ServerRecord } from './stored-backup.ts';
 import type { BackupOrder } from './tool.ts';

@@ -5,10 +5,10 @@ import { isMissing, listDirectory, replaceWithSymlink } from '../../lib/host/fil
 import type { Job } from '../../lib/jobs/job.ts';
 import { isSegmentName } from '../../lib/postgres/wal/wal-files.ts';
 import { parseWalName } from '../../lib/postgres/wal/wal-names.ts';
-import type { Backup } from '../../wal/archive-contents/backups.ts';
-import { readArchiveMark } from '../../wal/archive-contents/mark.ts';
-import { nodeFileSystem } from '../../wal/disk.ts';
-import { restoreFile } from '../../wal/restore.ts';
+import type { Backup } from '../wal/archive-contents/backups.ts';
+import { readArchiveMark } from '../wal/archive-contents/mark.ts';
+import { nodeFileSystem } from '../wal/disk.ts';
+import { restoreFile } from '../wal/restore.ts';
 import { findSegmentStart } from '../rules/coverage.ts';
 import { readSegmentHeader } from '../wal-survey.ts';
 import { ToolError } from './external/program.ts';

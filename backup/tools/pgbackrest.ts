@@ -7,7 +7,7 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Job } from '../../lib/jobs/job.ts';
 import { runCheckpoint } from '../../lib/jobs/server.ts';
 import { getOwn } from '../../lib/own-property.ts';
-import type { Backup } from '../../wal/archive-contents/backups.ts';
+import type { Backup } from '../wal/archive-contents/backups.ts';
 import { makePrivateDirectory, withTemporaryDirectory } from '../work-directory.ts';
 import { openWalAccess } from './external/archive.ts';
 import { openArchive } from './pgbackrest/archive.ts';

@@ -1,5 +1,5 @@
 // Reads and copies one backup in cfha's own archive, the directory ARCHIVE/backups/ID. There, backup.json is the
-// description (wal/archive-contents/backups.ts), and data/ is the base backup. Each tablespace is the directory
+// description (backup/wal/archive-contents/backups.ts), and data/ is the base backup. Each tablespace is the directory
 // data/pg_tblspc/OID, so no link leads out of a backup. server.json has the server's tablespaces and settings. The
 // backups of earlier releases lack that file, and have no tablespace.
 import { basename, join } from 'node:path';
@@ -12,7 +12,7 @@ import { locateProgram, runProgram } from '../../lib/jobs/programs.ts';
 import { parseJson } from '../../lib/json.ts';
 import { verifyBackupArgv } from '../../lib/postgres/data/base-backup.ts';
 import { recordOf } from '../../lib/record-schema.ts';
-import { buildBackupsPath, type Backup } from '../../wal/archive-contents/backups.ts';
+import { buildBackupsPath, type Backup } from '../wal/archive-contents/backups.ts';
 import { expectFreeSpace, makePrivateDirectory, removeTree } from '../work-directory.ts';
 import type { TablespacePlacer } from './tool.ts';
 

@@ -1,6 +1,6 @@
 // Defines what a tool that stores backups must do for `cfha backup`. A tool only reads and writes. The rules about what
 // may be built on, removed or called intact are the same for all tools (../integrity/).
-import type { Backup } from '../../wal/archive-contents/backups.ts';
+import type { Backup } from '../wal/archive-contents/backups.ts';
 import type { Lineage, StoreBackup } from '../rules/target.ts';
 
 /** `backup`: the ID of the backup that cannot be restored; undefined if the damage lies outside all backups. */

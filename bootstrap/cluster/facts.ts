@@ -6,7 +6,7 @@ import { exists, readText } from '../../lib/host/files/disk.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { recordOf } from '../../lib/record-schema.ts';
 import { executablePath } from '../../meta/executable-path.ts';
-import { readUnitProperties, unitFactsSchema } from '../../node/facts/units.ts';
+import { readUnitProperties, unitFactsSchema } from '../../lib/node/facts/units.ts';
 import { askProgram } from '../../lib/host/processes/ask.ts';
 import { succeeds } from '../../lib/host/processes/checked.ts';
 import { firewallScriptPath } from '../../region/inventory/paths.ts';

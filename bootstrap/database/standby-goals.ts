@@ -1,7 +1,7 @@
 // The goals that each standby has a base backup of the first node, and that only Pacemaker runs PostgreSQL.
 import { buildGoalCall, parseCallAnswer } from '../../lib/host/node-calls/call.ts';
-import { discardFirstCloneCall, firstCloneCall, walLinkCall } from '../../node/data/first-clone.ts';
-import { nameDirectoryCall, prepareDirectoryCall } from '../../node/data/new-directory.ts';
+import { discardFirstCloneCall, firstCloneCall, walLinkCall } from '../../lib/node/data/first-clone.ts';
+import { nameDirectoryCall, prepareDirectoryCall } from '../../lib/node/data/new-directory.ts';
 import type { RegionContext } from '../context.ts';
 import { listNodeNames } from '../engine/requirements.ts';
 import { startServerArgv, stopServerArgv } from '../server/commands.ts';

@@ -8,9 +8,9 @@ import { lockNodes, type NodesLock } from './nodes-lock.ts';
 import type { Message } from '../../region/messages.ts';
 import { includesNode, listRemovedNames } from '../nodes/change.ts';
 import type { BootstrapRequest } from '../request.ts';
-import { parseProcedure, procedureFile, type Procedure } from '../../node/procedure/record.ts';
-import { removalFile } from '../../node/procedure/removal-record.ts';
-import { readRecordArgv } from '../../node/procedure/record-file.ts';
+import { parseProcedure, procedureFile, type Procedure } from '../../lib/node/procedure/record.ts';
+import { removalFile } from '../../lib/node/procedure/removal-record.ts';
+import { readRecordArgv } from '../../lib/node/procedure/record-file.ts';
 
 type GuardedRequest = Pick<BootstrapRequest, 'replaced' | 'removed'>;
 

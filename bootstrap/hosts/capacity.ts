@@ -5,7 +5,7 @@ import { isDirectory, readText, realPath } from '../../lib/host/files/disk.ts';
 import { callWith, defineNodeCall } from '../../lib/host/node-calls/call.ts';
 import { OperationalError, type Argv, type Exec } from '../../lib/host/processes/exec.ts';
 import { recordOf } from '../../lib/record-schema.ts';
-import { measureFileSystem } from '../../node/facts/file-system.ts';
+import { measureFileSystem } from '../../lib/node/facts/file-system.ts';
 import type { RegionSpec } from '../../region/file/schema.ts';
 import { serviceUser } from '../server/data-directory.ts';
 import { isBlockDevice } from '../storage/block-device.ts';

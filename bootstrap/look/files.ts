@@ -5,7 +5,7 @@ import * as z from 'zod';
 import { readHead, readOrUndefined } from '../../lib/host/files/bounded-read.ts';
 import { realPath } from '../../lib/host/files/disk.ts';
 import { hashOpenFile, openRegularFile } from '../../lib/host/files/open-file.ts';
-import { readRights } from '../../node/facts/owners.ts';
+import { readRights } from '../../lib/node/facts/owners.ts';
 
 export const hashedFileSchema = z.object({ path: z.string(), sha256: z.string(), mode: z.string(), uid: z.number() });
 export type HashedFile = z.infer<typeof hashedFileSchema>;

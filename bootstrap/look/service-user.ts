@@ -20,7 +20,7 @@ import {
 } from '../backup/archive/facts.ts';
 import { dataFactsSchema, readDataFacts, readDataLine } from '../database/facts.ts';
 import { isRegularFile } from './files.ts';
-import { isMountPoint } from '../../node/facts/mounts.ts';
+import { isMountPoint } from '../../lib/node/facts/mounts.ts';
 import { askProgram } from '../../lib/host/processes/ask.ts';
 import type { Owner } from './owner.ts';
 

@@ -25,14 +25,14 @@ import { hasPostgresResource } from '../cluster/cib/desired-configuration.ts';
 import type { PortResults } from '../network/port-test.ts';
 import type { HostProbe } from './measure/probe.ts';
 import type { Message } from '../../region/messages.ts';
-import { selectStartersForData } from '../../node/facts/starters.ts';
+import { selectStartersForData } from '../../lib/node/facts/starters.ts';
 import { findSourceLocation } from '../../region/file/schema.ts';
 import { findPackaging } from '../../lib/postgres/packagings.ts';
 import {
   listAutomaticInstallations,
   listAutomaticRestarts,
   type AutomaticUpdates,
-} from '../../node/facts/automatic-updates.ts';
+} from '../../lib/node/facts/automatic-updates.ts';
 import { listFormerAddressFindings } from '../nodes/former-address.ts';
 
 export type PreflightInput = {

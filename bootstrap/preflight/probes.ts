@@ -16,7 +16,7 @@ import { checkNewMachines } from '../nodes/feature-set.ts';
 import { proveGathering } from '../adoption/outer-settings/goal.ts';
 import { isRegionCluster } from '../cluster/goals.ts';
 import type { BootstrapRunContext } from '../request.ts';
-import { collectArchiveFindings } from '../restore/preflight.ts';
+import { collectArchiveFindings } from '../source/restore/preflight.ts';
 import { listNewVirtualIps, listVirtualIpFindings } from './findings/network.ts';
 import { listSourceContentFindings, type SourceInspection } from '../source/findings/source.ts';
 import { isRegionBuilt, isStorageUnmounted, type PreflightInput } from './preflight.ts';

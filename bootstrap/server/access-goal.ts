@@ -11,7 +11,7 @@ import type { Command, Goal } from '../engine/goal.ts';
 import { encodeLosslessly } from '../../lib/host/files/lossless-text.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { hashText } from '../../lib/host/files/transfer.ts';
-import { checkUnchangedCall } from '../../node/data/settings-files.ts';
+import { checkUnchangedCall } from '../../lib/node/data/settings-files.ts';
 import { hideAccessPassword } from '../../region/access/access-line.ts';
 
 const describeRecord = (record: AccessRecord): string => `line ${String(record.line)} "${formatRule(record)}"`;

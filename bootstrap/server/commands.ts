@@ -2,7 +2,7 @@
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { formatCommandLine } from '../../lib/host/processes/shell.ts';
 import { formatPgOptionsAssignment } from '../../lib/postgres/client/session-settings.ts';
-import { includeSettingsCall } from '../../node/data/settings-files.ts';
+import { includeSettingsCall } from '../../lib/node/data/settings-files.ts';
 import { listAgentParameters } from '../../region/file/schema.ts';
 import type { RegionContext } from '../context.ts';
 import type { Command } from '../engine/goal.ts';

@@ -14,8 +14,8 @@ import { buildCallCommand, defineNodeCall, parseCallAnswer } from '../../lib/hos
 import { OperationalError, timeoutExitCode, type Argv, type Exec, type Result } from '../../lib/host/processes/exec.ts';
 import { describeSystemError } from '../../lib/host/system-error.ts';
 import { parseServerOptions } from '../../lib/postgres/settings/config-files.ts';
-import { getUserName } from '../../node/data/places.ts';
-import { addCfhaInclude } from '../../node/data/settings-files.ts';
+import { getUserName } from '../../lib/node/data/places.ts';
+import { addCfhaInclude } from '../../lib/node/data/settings-files.ts';
 
 const testSchema = z.object({
   bindir: z.string(),

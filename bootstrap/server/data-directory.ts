@@ -10,7 +10,7 @@ export const serviceUser = 'postgres';
 export const removedLinePrefix = '# cfha remove: ';
 
 /**
- * Returns the command that makes a call of node/data/settings-files.ts as the service user, for at most 60 s. Without
+ * Returns the command that makes a call of lib/node/data/settings-files.ts as the service user, for at most 60 s. Without
  * the time limit, that user could make bootstrap wait forever by stopping the process.
  */
 export function buildSettingsEdit<Request>(

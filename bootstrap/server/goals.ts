@@ -22,7 +22,7 @@ import type { PendingSetting, ServerFacts } from './facts.ts';
 import { formatLogDirectoryRights, formatLogDirectoryRule, listLogrotateFiles } from './server-log.ts';
 import { isManagedByPacemaker } from '../database/standby-goals.ts';
 import { standbyLimitNames, parseIntegerSetting } from '../../lib/postgres/settings/standby-limits.ts';
-import { commentOutCall } from '../../node/data/settings-files.ts';
+import { commentOutCall } from '../../lib/node/data/settings-files.ts';
 import { buildSettingsEdit } from './data-directory.ts';
 import { listSettingsToRemove } from './foreign-settings.ts';
 import { testNewFilesCommand } from './host-access.ts';

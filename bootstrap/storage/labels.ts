@@ -11,7 +11,7 @@ import { recordOf } from '../../lib/record-schema.ts';
 import { makeUserDirectory } from './user-directory.ts';
 import { askProgram } from '../../lib/host/processes/ask.ts';
 import { runChecked } from '../../lib/host/processes/checked.ts';
-import { listParents } from '../../node/facts/mounts.ts';
+import { listParents } from '../../lib/node/facts/mounts.ts';
 
 /** A port is labelled like a directory, under a name such as `tcp/5433`. */
 export const portPrefix = 'tcp/';

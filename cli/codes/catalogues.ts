@@ -4,12 +4,12 @@ import { reasons } from '../../agent/reasons.ts';
 import { remedies } from '../../agent/remedies.ts';
 import { messageTexts, sharedMessages, type MessageText } from '../../region/messages.ts';
 import { feedFindings, sharedFeedFindings } from '../../feed/rules/finding-codes.ts';
-import { healthReasons, sharedHealthReasons } from '../../serve/reasons.ts';
-import { maintenanceAdvice, sharedAdvice } from '../../maintenance/rules/advice-codes.ts';
+import { healthReasons, sharedHealthReasons } from '../../status/serve/reasons.ts';
+import { maintenanceAdvice, sharedAdvice } from '../../operate/maintenance/rules/advice-codes.ts';
 import { siteProblems } from '../../meta/status/site-problems.ts';
 import { statusCodes } from '../../meta/status/codes.ts';
 import type { CodeText } from '../../meta/status/declaration.ts';
-import { fillPlaceholders, type DocumentedMessage } from '../../explain/documented-message.ts';
+import { fillPlaceholders, type DocumentedMessage } from '../../status/explain/documented-message.ts';
 import { inspectionCodes } from '../../meta/status/inspection.ts';
 
 export type Meaning = Pick<DocumentedMessage, 'code' | 'text' | 'remedy'>;

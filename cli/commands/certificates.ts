@@ -22,7 +22,7 @@ export const certificatesDeclaration = declareCommand({
   ],
   exitCodes: { 0: 'done', 1: 'openssl failed', 2: 'invalid region file, or nothing to renew' },
   run: async (options, { output }) => {
-    const { certificatesCommand } = await import('../../certificates/command.ts');
+    const { certificatesCommand } = await import('../../bootstrap/certificates/command.ts');
     return certificatesCommand(options, output);
   },
 });

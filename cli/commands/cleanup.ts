@@ -13,8 +13,8 @@ export const cleanupDeclaration = declareCommand({
     ['cfha cleanup --yes', 'clear the failures on all nodes and wait until PostgreSQL runs'],
   ],
   run: async ({ node, ...options }, { terminal }) => {
-    const { performRegionCommand } = await import('../../roles/change/perform.ts');
-    const { clearRecordedFailures } = await import('../../roles/cleanup.ts');
+    const { performRegionCommand } = await import('../../operate/roles/change/perform.ts');
+    const { clearRecordedFailures } = await import('../../operate/roles/cleanup.ts');
     return performRegionCommand(clearRecordedFailures(node), options, terminal());
   },
 });

@@ -18,14 +18,14 @@ export const confirmLossDeclaration = declareCommand({
     takes: [],
     run: async (options, pair, { terminal }) => {
       const { withSites } = await import('../../sites/remote/site-reports.ts');
-      const { confirmLossCommand } = await import('../../roles/confirm-loss.ts');
+      const { confirmLossCommand } = await import('../../operate/roles/confirm-loss.ts');
       return withSites(pair, (sites) => confirmLossCommand(sites, options, terminal()));
     },
   },
   run: async (options, { terminal }) => {
     const { useThisHost } = await import('../../lib/host/connections.ts');
     const { readOwnNodeName } = await import('../region-nodes.ts');
-    const { confirmLossCommand } = await import('../../roles/confirm-loss.ts');
+    const { confirmLossCommand } = await import('../../operate/roles/confirm-loss.ts');
     return confirmLossCommand(useThisHost(await readOwnNodeName()), options, terminal());
   },
 });

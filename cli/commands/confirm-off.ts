@@ -33,7 +33,7 @@ export const confirmOffDeclaration = declareCommand({
       terminal().err('cfha: --accept-loss is for a pair of sites. A region has cfha failover --accept-loss\n');
       return 2;
     }
-    const { confirmOffCommand } = await import('../../roles/confirm-off/confirm-off.ts');
+    const { confirmOffCommand } = await import('../../operate/roles/confirm-off/confirm-off.ts');
     return confirmOffCommand(options, terminal());
   },
 });

@@ -35,7 +35,7 @@ export const diagnoseDeclaration = declareCommand({
     }
     const nodes = await openRegionNodes(options.file, output);
     if (nodes === undefined) return 2;
-    const { diagnoseCommand } = await import('../../diagnose/command.ts');
+    const { diagnoseCommand } = await import('../../verify/diagnose/command.ts');
     return diagnoseCommand(options, nodes, output).finally(nodes.close);
   },
 });

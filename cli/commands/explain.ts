@@ -35,7 +35,7 @@ export const explainDeclaration = declareCommand({
   run: async ({ word, resource, json, facts, validate }, { terminal, environment }) => {
     const explained = word === undefined || validate ? undefined : await explainMessage(word, json, terminal());
     if (explained !== undefined) return explained;
-    const { explainCommand } = await import('../../explain/command.ts');
+    const { explainCommand } = await import('../../status/explain/command.ts');
     return explainCommand({ resource: word ?? resource, json, facts, validate }, environment, terminal());
   },
 });
@@ -45,7 +45,7 @@ export const explainDeclaration = declareCommand({
  * resembles no code.
  */
 async function explainMessage(word: string, json: boolean, output: Output): Promise<number | undefined> {
-  const { explainCode } = await import('../../explain/documented-message.ts');
+  const { explainCode } = await import('../../status/explain/documented-message.ts');
   const { documentedMessages: messages } = await import('../codes/catalogues.ts');
   return explainCode(word, { json, messages }, output);
 }

@@ -39,8 +39,8 @@ export const failoverDeclaration = declareCommand({
       );
       return 2;
     }
-    const { performRegionCommand } = await import('../../roles/change/perform.ts');
-    const { promoteWithoutPrimary } = await import('../../roles/failover.ts');
+    const { performRegionCommand } = await import('../../operate/roles/change/perform.ts');
+    const { promoteWithoutPrimary } = await import('../../operate/roles/failover.ts');
     return performRegionCommand(promoteWithoutPrimary(to, acceptLoss), options, terminal());
   },
 });

@@ -47,7 +47,7 @@ export const historyDeclaration = declareCommand({
     takes: ['last', 'changes', 'since'],
     run: async (options, pair, { output }) => {
       const { withSites } = await import('../../sites/remote/site-reports.ts');
-      const { historyCommand } = await import('../../history/command.ts');
+      const { historyCommand } = await import('../../status/history/command.ts');
       return withSites(pair, (sites) =>
         historyCommand({ ...options, sinceMs: selectStartMs(options.since), isPair: true }, sites, output),
       );
@@ -57,7 +57,7 @@ export const historyDeclaration = declareCommand({
     const saved = await printFromReportArchive('history', options, output);
     if (saved !== undefined) return saved;
     const sinceMs = selectStartMs(options.since);
-    const { historyCommand } = await import('../../history/command.ts');
+    const { historyCommand } = await import('../../status/history/command.ts');
     const { isSingleServerSite, withKnownSites } = await import('../../sites/status/own-site.ts');
     if (options.file === undefined && isSingleServerSite())
       return withKnownSites((sites) => historyCommand({ ...options, sinceMs, isPair: true }, sites, output));

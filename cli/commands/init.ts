@@ -1,11 +1,11 @@
 // cfha init and cfha sites init
 import type { Options } from 'yargs';
-import { questions, type Question } from '../../init/answers/questions.ts';
+import { questions, type Question } from '../../bootstrap/init/answers/questions.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { declareCommand } from '../declaration.ts';
 import { commaListOption, declareSwitch, declareText } from '../options/values.ts';
-import { choices } from '../../init/answers/choices.ts';
-import { sourceQuestions } from '../../init/source/questions.ts';
+import { choices } from '../../bootstrap/init/answers/choices.ts';
+import { sourceQuestions } from '../../bootstrap/init/source/questions.ts';
 
 const answerOptions: object = Object.fromEntries(
   Object.values({ ...questions, ...choices, ...sourceQuestions }).map((question) => [
@@ -59,7 +59,7 @@ export const initDeclaration = declareCommand({
   },
   note: 'For a pair of sites: cfha sites init',
   run: async (options, { terminal }) => {
-    const { initCommand } = await import('../../init/command.ts');
+    const { initCommand } = await import('../../bootstrap/init/command.ts');
     const { secretInput } = await import('../../lib/host/secrets/secret-input.ts');
     const { hasInputEnded } = await import('../../lib/host/terminal.ts');
     const answers = readFlags(questions, options);

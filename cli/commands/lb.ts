@@ -1,6 +1,6 @@
 // cfha lb
 import type { RegionSpec } from '../../region/file/schema.ts';
-import type { LoadBalancerRegion } from '../../lb/region.ts';
+import type { LoadBalancerRegion } from '../../bootstrap/lb/region.ts';
 import { isAddress, parseAddressRange } from '../../lib/host/network/address.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { declareCommand } from '../declaration.ts';
@@ -95,7 +95,7 @@ async function findConfigurationProblem(
   { program, address = '', device }: BalancerArguments,
   region: LoadBalancerRegion,
 ): Promise<string | undefined> {
-  const problems = await import('../../lb/problems.ts');
+  const problems = await import('../../bootstrap/lb/problems.ts');
   switch (program) {
     case 'haproxy':
       return problems.findHaproxyProblem(region);
@@ -138,15 +138,15 @@ async function formatConfiguration(
 ): Promise<string> {
   switch (program) {
     case 'haproxy':
-      return (await import('../../lb/haproxy.ts')).formatHaproxyConfiguration(region);
+      return (await import('../../bootstrap/lb/haproxy.ts')).formatHaproxyConfiguration(region);
     case 'keepalived':
-      return (await import('../../lb/keepalived.ts')).formatKeepalivedConfiguration({
+      return (await import('../../bootstrap/lb/keepalived.ts')).formatKeepalivedConfiguration({
         region: region.name,
         address,
         device,
       });
     case 'pgbouncer':
-      return (await import('../../lb/pgbouncer.ts')).formatPgbouncerConfiguration(region);
+      return (await import('../../bootstrap/lb/pgbouncer.ts')).formatPgbouncerConfiguration(region);
   }
 }
 

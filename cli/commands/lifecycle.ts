@@ -18,8 +18,8 @@ export const stopDeclaration = declareCommand({
   options: { ...lossOptions, ...changeOptions },
   examples: [['cfha stop region.yaml', 'before you power the nodes off']],
   run: async (options, { terminal }) => {
-    const { lifecycleCommand } = await import('../../update/lifecycle/command.ts');
-    const { planStop } = await import('../../update/lifecycle/stop.ts');
+    const { lifecycleCommand } = await import('../../operate/update/lifecycle/command.ts');
+    const { planStop } = await import('../../operate/update/lifecycle/stop.ts');
     return lifecycleCommand(planStop, options, terminal());
   },
 });
@@ -39,8 +39,8 @@ export const startDeclaration = declareCommand({
     ['cfha start region.yaml --confirm-off db1 --plan', 'show what a start without db1 may lose'],
   ],
   run: async ({ confirmOff = [], ...options }, { terminal }) => {
-    const { lifecycleCommand } = await import('../../update/lifecycle/command.ts');
-    const { planStart } = await import('../../update/lifecycle/start.ts');
+    const { lifecycleCommand } = await import('../../operate/update/lifecycle/command.ts');
+    const { planStart } = await import('../../operate/update/lifecycle/start.ts');
     const opened = terminal();
     const request = { ...options, confirmOff, stopping: opened.stopping, runUninterrupted: opened.runUninterrupted };
     return lifecycleCommand((region) => planStart(region, request), request, opened);
@@ -65,8 +65,8 @@ export const removeDeclaration = declareCommand({
     confirm !== undefined ||
     'a removal cannot be undone, so name the region: --confirm REGION. To see the steps: --plan',
   run: async (options, { terminal }) => {
-    const { lifecycleCommand } = await import('../../update/lifecycle/command.ts');
-    const { planRemoval } = await import('../../update/lifecycle/removal/plan.ts');
+    const { lifecycleCommand } = await import('../../operate/update/lifecycle/command.ts');
+    const { planRemoval } = await import('../../operate/update/lifecycle/removal/plan.ts');
     return lifecycleCommand((region) => planRemoval(region, options.confirm), options, terminal());
   },
 });

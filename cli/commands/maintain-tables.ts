@@ -19,7 +19,8 @@ export const maintainTablesDeclaration = declareCommand({
   exitCodes: { ...jobExitCodes, 3: 'work remains; with --plan: there is a manual task' },
   needsRegion: ({ watch }) => !watch,
   run: async ({ watch, ...options }, context) => {
-    const { planMaintenance, maintainOnce, maintainContinuously } = await import('../../maintenance/commands.ts');
+    const { planMaintenance, maintainOnce, maintainContinuously } =
+      await import('../../operate/maintenance/commands.ts');
     const { readJobHost } = await import('../../sites/archive/job-host.ts');
     const call = { ...options, name: watch ? 'maintain-tables --watch' : 'maintain-tables', lock: 'maintenance' };
     const maintain = watch ? maintainContinuously : maintainOnce;

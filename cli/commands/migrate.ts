@@ -27,7 +27,7 @@ export const migrateDeclaration = declareCommand({
     2: 'refused; nothing was changed',
   },
   run: async (options, { terminal }) => {
-    const { migrateCommand } = await import('../../migrate/command.ts');
+    const { migrateCommand } = await import('../../operate/migrate/command.ts');
     return migrateCommand(options, terminal());
   },
 });

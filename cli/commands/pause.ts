@@ -34,8 +34,8 @@ export const pauseDeclaration = declareCommand({
   run: async (options, context) => {
     const pause = await readWantedPause(options, context);
     if (pause === undefined) return 2;
-    const { performRegionCommand } = await import('../../roles/change/perform.ts');
-    const { pauseRegion } = await import('../../roles/pause.ts');
+    const { performRegionCommand } = await import('../../operate/roles/change/perform.ts');
+    const { pauseRegion } = await import('../../operate/roles/pause.ts');
     return performRegionCommand(pauseRegion(pause), options, context.terminal());
   },
 });
@@ -76,8 +76,8 @@ export const resumeDeclaration = declareCommand({
       (await import('../../sites/remote/pause.ts')).resumePair(pair, options, terminal()),
   },
   run: async (options, { terminal }) => {
-    const { performRegionCommand } = await import('../../roles/change/perform.ts');
-    const { resumeRegion } = await import('../../roles/pause.ts');
+    const { performRegionCommand } = await import('../../operate/roles/change/perform.ts');
+    const { resumeRegion } = await import('../../operate/roles/pause.ts');
     const { readServerStates } = await import('../../status/collect/server/server-states.ts');
     return performRegionCommand(
       async (view, exec) => resumeRegion(view.pause === undefined ? {} : await readServerStates(view, exec)),

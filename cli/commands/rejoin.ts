@@ -34,8 +34,8 @@ export const rejoinDeclaration = declareCommand({
       return 2;
     }
     const way = rewind ? 'rewind' : clone ? 'clone' : undefined;
-    const { performRegionCommand } = await import('../../roles/change/perform.ts');
-    const { rejoinNode } = await import('../../roles/rejoin.ts');
+    const { performRegionCommand } = await import('../../operate/roles/change/perform.ts');
+    const { rejoinNode } = await import('../../operate/roles/rejoin.ts');
     return performRegionCommand(rejoinNode({ name: node, way }), options, terminal());
   },
 });

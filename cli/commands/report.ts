@@ -25,7 +25,7 @@ export const reportDeclaration = declareCommand({
   run: async (options, { output }) => {
     const nodes = await openRegionNodes(options.file, output);
     if (nodes === undefined) return 2;
-    const { reportCommand } = await import('../../report/command.ts');
+    const { reportCommand } = await import('../../verify/support-report/command.ts');
     return reportCommand({ ...options, region: nodes.region }, nodes, output).finally(nodes.close);
   },
 });

@@ -12,8 +12,8 @@ export const restartDeclaration = declareCommand({
   examples: [['cfha restart db2', 'show the plan, and ask for confirmation']],
   run: async ({ node, ...options }, { terminal }) => {
     const { timeOfDayMs } = await import('../../lib/host/clock.ts');
-    const { performRegionCommand } = await import('../../roles/change/perform.ts');
-    const { restartPostgres } = await import('../../roles/restart.ts');
+    const { performRegionCommand } = await import('../../operate/roles/change/perform.ts');
+    const { restartPostgres } = await import('../../operate/roles/restart.ts');
     return performRegionCommand(restartPostgres(node, timeOfDayMs()), options, terminal());
   },
 });

@@ -18,7 +18,7 @@ export const scanDeclaration = declareCommand({
   exitCodes: { ...jobExitCodes, 0: 'no damage', 3: 'data are damaged' },
   needsRegion: ({ onlyStandby }) => !onlyStandby,
   run: async ({ onlyStandby, ...options }, context) => {
-    const { scanServer } = await import('../../maintenance/scan/command.ts');
+    const { scanServer } = await import('../../operate/maintenance/scan/command.ts');
     return runJobCommand(context, { ...options, name: 'scan', lock: 'scan' }, (job) => scanServer(job, onlyStandby));
   },
 });

@@ -9,7 +9,7 @@ export const schemaDeclaration = declareCommand({
   effect: 'reads',
   examples: [['cfha schema >region.schema.json', 'for completion and validation in an editor']],
   run: async (_, { terminal }) => {
-    const { schemaCommand } = await import('../../init/command.ts');
+    const { schemaCommand } = await import('../../bootstrap/init/command.ts');
     return schemaCommand(terminal());
   },
 });

@@ -82,7 +82,7 @@ export const serveDeclaration = declareCommand({
       output.out(healthRoleSql);
       return 0;
     }
-    const health = await import('../../serve/command.ts');
+    const health = await import('../../status/serve/command.ts');
     const problem = health.findInvalidOption(options);
     if (problem !== undefined) {
       output.err(`cfha: ${problem}. See cfha serve --help\n`);
@@ -90,7 +90,7 @@ export const serveDeclaration = declareCommand({
     }
     if (install || uninstall) {
       const { performChange } = await import('../../lib/command/change.ts');
-      const { proposeInstallation, proposeRemoval } = await import('../../serve/installation.ts');
+      const { proposeInstallation, proposeRemoval } = await import('../../status/serve/installation.ts');
       const { isSiteHost, isSingleServerSite } = await import('../../sites/status/own-site.ts');
       const plan = install
         ? () => proposeInstallation({ ...options, isSite: isSiteHost(), isSingleServer: isSingleServerSite() }, output)

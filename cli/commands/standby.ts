@@ -14,8 +14,8 @@ export const standbyDeclaration = declareCommand({
     ['cfha unstandby db1', 'after the maintenance'],
   ],
   run: async ({ node, ...options }, { terminal }) => {
-    const { performRegionCommand } = await import('../../roles/change/perform.ts');
-    const { putIntoStandby } = await import('../../roles/standby.ts');
+    const { performRegionCommand } = await import('../../operate/roles/change/perform.ts');
+    const { putIntoStandby } = await import('../../operate/roles/standby.ts');
     return performRegionCommand(putIntoStandby(node), options, terminal());
   },
 });
@@ -28,8 +28,8 @@ export const unstandbyDeclaration = declareCommand({
   positionals: { node: { type: 'string', demandOption: true, describe: 'Node whose maintenance is over' } },
   examples: [['cfha unstandby db1 --yes', 'start db1 and wait until it streams']],
   run: async ({ node, ...options }, { terminal }) => {
-    const { performRegionCommand } = await import('../../roles/change/perform.ts');
-    const { endStandby } = await import('../../roles/standby.ts');
+    const { performRegionCommand } = await import('../../operate/roles/change/perform.ts');
+    const { endStandby } = await import('../../operate/roles/standby.ts');
     return performRegionCommand(endStandby(node), options, terminal());
   },
 });

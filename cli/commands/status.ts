@@ -54,7 +54,7 @@ export const statusDeclaration = declareCommand({
   forPair: { takes: ['watch', 'verbose'], isDefaultOnSite: true },
   needsRegion: ({ host, fleet, record }) => (host ?? fleet) === undefined && !record,
   run: async ({ name = [], record, ...options }, { terminal, output }) => {
-    if (record) return (await import('../../history/recorder/command.ts')).recordStatusCommand(name[0], output);
+    if (record) return (await import('../../status/history/recorder/command.ts')).recordStatusCommand(name[0], output);
     if ((options.host ?? options.fleet) !== undefined) return showEndpointStatus(name, options, terminal());
     return (
       (await printFromReportArchive('status', { file: name[0], json: options.json }, output)) ??

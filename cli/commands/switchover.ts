@@ -65,7 +65,7 @@ export const switchoverDeclaration = declareCommand({
   },
   run: async ({ to, force, at, cancel, scheduled, toPreferred, resumePoolers, ...options }, { terminal }) => {
     if (resumePoolers === true) {
-      const { resumePoolersCommand } = await import('../../roles/switchover/pooler-pause.ts');
+      const { resumePoolersCommand } = await import('../../operate/roles/switchover/pooler-pause.ts');
       return resumePoolersCommand(options, terminal());
     }
     if (toPreferred === true) {
@@ -73,14 +73,14 @@ export const switchoverDeclaration = declareCommand({
       return runReturn(options, terminal());
     }
     if (scheduled !== undefined) {
-      const { runScheduledSwitchover } = await import('../../roles/switchover/scheduled-run.ts');
+      const { runScheduledSwitchover } = await import('../../operate/roles/switchover/scheduled-run.ts');
       return runScheduledSwitchover(options, scheduled, terminal());
     }
     if (at !== undefined || cancel === true) {
-      const { scheduleSwitchoverCommand } = await import('../../roles/switchover/schedule-command.ts');
+      const { scheduleSwitchoverCommand } = await import('../../operate/roles/switchover/schedule-command.ts');
       return scheduleSwitchoverCommand({ ...options, at, to }, terminal());
     }
-    const { switchoverCommand } = await import('../../roles/switchover/command.ts');
+    const { switchoverCommand } = await import('../../operate/roles/switchover/command.ts');
     return switchoverCommand({ ...options, to, force }, terminal());
   },
 });

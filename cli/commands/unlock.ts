@@ -24,8 +24,8 @@ export const unlockDeclaration = declareCommand({
       );
       return 2;
     }
-    const { performRegionCommand } = await import('../../roles/change/perform.ts');
-    const { unlockNode } = await import('../../roles/unlock.ts');
+    const { performRegionCommand } = await import('../../operate/roles/change/perform.ts');
+    const { unlockNode } = await import('../../operate/roles/unlock.ts');
     return performRegionCommand(unlockNode(node, acceptLoss), options, terminal());
   },
 });

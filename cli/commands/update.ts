@@ -1,4 +1,4 @@
-// cfha update and cfha upgrade-postgres. Both run the procedures of update/.
+// cfha update and cfha upgrade-postgres. Both run the procedures of operate/update/.
 import { parseAddedSettings } from '../../backup/rules/added-settings.ts';
 import { declareCommand } from '../declaration.ts';
 import {
@@ -42,7 +42,10 @@ export const upgradePostgresDeclaration = declareCommand({
   exitCodes: procedureExitCodes,
   note: 'For a minor version, see cfha update.',
   run: async ({ set: settings, ...options }, { terminal }) =>
-    (await import('../../update/command.ts')).procedureCommand({ ...options, settings, isMajor: true }, terminal()),
+    (await import('../../operate/update/command.ts')).procedureCommand(
+      { ...options, settings, isMajor: true },
+      terminal(),
+    ),
 });
 
 export const updateDeclaration = declareCommand({
@@ -77,5 +80,6 @@ export const updateDeclaration = declareCommand({
     run: async (options, pair, { terminal }) =>
       (await import('../../sites/remote/update/command.ts')).updatePair(pair, options, terminal()),
   },
-  run: async (options, { terminal }) => (await import('../../update/command.ts')).procedureCommand(options, terminal()),
+  run: async (options, { terminal }) =>
+    (await import('../../operate/update/command.ts')).procedureCommand(options, terminal()),
 });

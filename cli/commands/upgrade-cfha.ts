@@ -38,7 +38,7 @@ export const upgradeCfhaDeclaration = declareCommand({
   },
   run: async ({ file, plan, json, verbose, accept, allowUndo }, { terminal }) => {
     const { bootstrapCommand } = await import('../../bootstrap/command.ts');
-    const { upgradeRegion: upgrade } = await import('../../update/cfha-upgrade/rolling.ts');
+    const { upgradeRegion: upgrade } = await import('../../operate/update/cfha-upgrade/rolling.ts');
     return bootstrapCommand({ file, plan, json, verbose, accept, allowUndo, upgrade }, terminal());
   },
 });

@@ -23,7 +23,7 @@ const initDeclaration = declareCommand({
     1: 'the directory could not be marked, or is the archive of another database cluster',
   },
   run: async (options, { terminal }) => {
-    const { walInitCommand } = await import('../../wal/administration.ts');
+    const { walInitCommand } = await import('../../backup/wal/administration.ts');
     return walInitCommand(options, terminal());
   },
 });
@@ -38,7 +38,7 @@ const statusDeclaration = declareCommand({
   examples: [['cfha wal status', 'as root or as postgres']],
   exitCodes: { 0: 'healthy', 1: 'the archive cannot be read', 3: 'something needs repair' },
   run: async (options, { terminal }) => {
-    const { walStatusCommand } = await import('../../wal/administration.ts');
+    const { walStatusCommand } = await import('../../backup/wal/administration.ts');
     return walStatusCommand(options, terminal());
   },
 });
@@ -64,7 +64,7 @@ const pruneDeclaration = declareCommand({
   examples: [['cfha wal prune --plan', 'see the files to remove, and why the other files stay']],
   exitCodes: { 0: 'done, or this node is not the primary', 1: 'failed or refused', 2: 'invalid option' },
   run: async (options, { terminal }) => {
-    const { walPruneCommand } = await import('../../wal/administration.ts');
+    const { walPruneCommand } = await import('../../backup/wal/administration.ts');
     return walPruneCommand({ ...options, dryRun: options.plan }, terminal());
   },
 });
@@ -95,7 +95,7 @@ const archiveDeclaration = declareCommand({
     1: 'the file is not in the archive; PostgreSQL tries again',
   },
   run: async ({ path, name, directory, compression }) => {
-    const { runWalFileCommand: runFileCall } = await import('../../wal/file-call.ts');
+    const { runWalFileCommand: runFileCall } = await import('../../backup/wal/file-call.ts');
     return runFileCall({ action: 'archive', arguments: [path, name], directory, compression });
   },
 });
@@ -121,7 +121,7 @@ const restoreDeclaration = declareCommand({
     255: 'the file cannot be read; the recovery must stop',
   },
   run: async ({ name, path, directory, mirror }) => {
-    const { runWalFileCommand: runFileCall } = await import('../../wal/file-call.ts');
+    const { runWalFileCommand: runFileCall } = await import('../../backup/wal/file-call.ts');
     return runFileCall({ action: 'restore', arguments: [name, path], directory, mirror });
   },
 });

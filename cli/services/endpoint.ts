@@ -1,5 +1,5 @@
 // The bundle of cfha-serve.service.
-import { findInvalidOption, serveCommand, type ServeOptions } from '../../serve/command.ts';
+import { findInvalidOption, serveCommand, type ServeOptions } from '../../status/serve/command.ts';
 import { standardOutput } from '../../lib/host/terminal.ts';
 import { isOwnGateOpen } from '../../sites/gate/own-gate.ts';
 import { parseWholeNumber, readServiceOptions, text, type StartService } from './call.ts';

@@ -1,6 +1,6 @@
 // The bundle of cfha-status.service.
 import { standardOutput } from '../../lib/host/terminal.ts';
-import { recordStatusCommand } from '../../history/recorder/command.ts';
+import { recordStatusCommand } from '../../status/history/recorder/command.ts';
 import { flag, readServiceOptions, type StartService } from './call.ts';
 
 export const startService: StartService = (args) =>

@@ -62,6 +62,6 @@ export type SiteProblemDeclaration = CodeText & Readonly<{ alert: ProblemAlert }
 
 /**
  * `alert`: fires when that condition has failed for a minute. A warning with a metric of its own has its alert in
- * serve/metrics/alerts.ts.
+ * status/serve/metrics/alerts.ts.
  */
 export type WarningDeclaration = RegionCode & { readonly alert?: Readonly<{ condition: string; drill: string }> };

@@ -2,7 +2,7 @@
 // written by hand.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { formatAnchor } from '../../explain/documented-message.ts';
+import { formatAnchor } from '../../status/explain/documented-message.ts';
 import { inspectionCodes } from '../../meta/status/inspection.ts';
 import { regionDrills } from '../../verify/region/drills/order.ts';
 import { faultGroups, type FaultCoverage } from '../faults.ts';

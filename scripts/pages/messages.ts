@@ -1,7 +1,7 @@
 // Generates docs/messages.md from the registry of codes.
 import { pairErrors, preflightErrors, preflightNotes, preflightWarnings, runFailures } from '../../region/messages.ts';
 import { catalogues, type Catalogue, type Meaning, type Owner } from '../../cli/codes/catalogues.ts';
-import { formatAnchor } from '../../explain/documented-message.ts';
+import { formatAnchor } from '../../status/explain/documented-message.ts';
 import { formatTable, replaceRepeatedCells, type Row } from '../markdown-table.ts';
 
 type Messages = readonly Meaning[];

@@ -5,9 +5,9 @@ import {
   formatProblemCondition,
   formatSiteProblemCondition,
   type AlertDeclaration,
-} from '../../serve/metrics/alerts.ts';
-import { metrics, type MetricName } from '../../serve/metrics/declarations.ts';
-import type { MetricDeclaration } from '../../serve/metrics/samples.ts';
+} from '../../status/serve/metrics/alerts.ts';
+import { metrics, type MetricName } from '../../status/serve/metrics/declarations.ts';
+import type { MetricDeclaration } from '../../status/serve/metrics/samples.ts';
 import { siteProblems } from '../../meta/status/site-problems.ts';
 import { formatTable } from '../markdown-table.ts';
 

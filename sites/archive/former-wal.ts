@@ -7,10 +7,10 @@ import { makeDirectory, renameFile, syncDirectory } from '../../lib/host/files/d
 import { getOwnIdentity } from '../../lib/host/identity.ts';
 import type { HistoryFile } from '../../lib/postgres/wal/timeline-fit.ts';
 import { parseWalName } from '../../lib/postgres/wal/wal-names.ts';
-import { buildBackupsPath } from '../../wal/archive-contents/backups.ts';
-import { isOwnTimeline, readHistory } from '../../wal/archive-contents/lineage.ts';
-import { markFileName } from '../../wal/archive-contents/mark.ts';
-import { nodeFileSystem } from '../../wal/disk.ts';
+import { buildBackupsPath } from '../../backup/wal/archive-contents/backups.ts';
+import { isOwnTimeline, readHistory } from '../../backup/wal/archive-contents/lineage.ts';
+import { markFileName } from '../../backup/wal/archive-contents/mark.ts';
+import { nodeFileSystem } from '../../backup/wal/disk.ts';
 import type { ArchiveContents } from './contents.ts';
 
 export const formerFolderPrefix = 'former-';

@@ -5,11 +5,11 @@ import { isInTimelineHistory } from '../../backup/rules/target.ts';
 import type { HistoryFile } from '../../lib/postgres/wal/timeline-fit.ts';
 import { buildSegmentName } from '../../lib/postgres/wal/timeline-history.ts';
 import { formatSize } from '../../lib/units/size.ts';
-import { isOwnSegment } from '../../wal/archive-contents/lineage.ts';
-import { getWalPosition, isSegmentFile } from '../../wal/archive-contents/listing.ts';
-import { findGaps, type WalGap } from '../../wal/archive-contents/reach.ts';
-import type { ServerWalState } from '../../wal/required-wal.ts';
-import { buildWalStatus, listRemedies } from '../../wal/status.ts';
+import { isOwnSegment } from '../../backup/wal/archive-contents/lineage.ts';
+import { getWalPosition, isSegmentFile } from '../../backup/wal/archive-contents/listing.ts';
+import { findGaps, type WalGap } from '../../backup/wal/archive-contents/reach.ts';
+import type { ServerWalState } from '../../backup/wal/required-wal.ts';
+import { buildWalStatus, listRemedies } from '../../backup/wal/status.ts';
 import type { SiteName } from '../config/site-name.ts';
 import type { ArchiveContents, UnreadableArchive } from './contents.ts';
 

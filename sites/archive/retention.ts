@@ -2,9 +2,9 @@
 // pair, which the comments below explain.
 import { dayMs, planExpiry } from '../../backup/rules/retention.ts';
 import type { HistoryFile } from '../../lib/postgres/wal/timeline-fit.ts';
-import type { Backup } from '../../wal/archive-contents/backups.ts';
-import { getWalPosition, type WalFile } from '../../wal/archive-contents/listing.ts';
-import { selectFilesToPrune, type PruningDecision, type PruningFacts } from '../../wal/prune/pruning.ts';
+import type { Backup } from '../../backup/wal/archive-contents/backups.ts';
+import { getWalPosition, type WalFile } from '../../backup/wal/archive-contents/listing.ts';
+import { selectFilesToPrune, type PruningDecision, type PruningFacts } from '../../backup/wal/prune/pruning.ts';
 
 export type SitePruningFacts = Pick<PruningFacts, 'listing' | 'catalog' | 'server' | 'nowMs'> & {
   readonly history: HistoryFile;

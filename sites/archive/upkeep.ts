@@ -6,17 +6,17 @@ import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { exists, listDirectory } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { initArchive, removeArchivedFiles } from '../../wal/archive-changes.ts';
-import { readServerHistory } from '../../wal/archive-contents/lineage.ts';
+import { initArchive, removeArchivedFiles } from '../../backup/wal/archive-changes.ts';
+import { readServerHistory } from '../../backup/wal/archive-contents/lineage.ts';
 import {
   markFileName,
   readArchiveMark,
   readSystemIdentifier,
   type ArchiveMark,
-} from '../../wal/archive-contents/mark.ts';
-import { nodeFileSystem } from '../../wal/disk.ts';
-import { formatError } from '../../wal/outcome.ts';
-import { formatSegmentRange } from '../../wal/prune/pruning.ts';
+} from '../../backup/wal/archive-contents/mark.ts';
+import { nodeFileSystem } from '../../backup/wal/disk.ts';
+import { formatError } from '../../backup/wal/outcome.ts';
+import { formatSegmentRange } from '../../backup/wal/prune/pruning.ts';
 import { findOtherSite } from '../config/site-name.ts';
 import type { Site } from '../config/site.ts';
 import { readArchiveContents, type SiteServer } from './contents.ts';

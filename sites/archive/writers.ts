@@ -2,7 +2,7 @@
 // share the directory.
 import { join } from 'node:path';
 import { exists } from '../../lib/host/files/disk.ts';
-import { nodeFileSystem, replaceTextFile } from '../../wal/disk.ts';
+import { nodeFileSystem, replaceTextFile } from '../../backup/wal/disk.ts';
 import type { SiteName } from '../config/site-name.ts';
 
 const buildWriterPath = (directory: string, site: SiteName): string => join(directory, `cfha-site-${site}`);

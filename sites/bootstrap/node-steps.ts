@@ -9,7 +9,7 @@ import { requireUser } from '../../lib/host/identity.ts';
 import { defineNodeCall } from '../../lib/host/node-calls/call.ts';
 import { runChecked } from '../../lib/host/processes/checked.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { makeMissingDirectory } from '../../node/data/new-directory.ts';
+import { makeMissingDirectory } from '../../lib/node/data/new-directory.ts';
 import { executablePath } from '../../region/inventory/paths.ts';
 import { writeStandbySettings } from '../commands/standby-files.ts';
 import { parsePairSpec } from '../config/pair-file.ts';

@@ -12,7 +12,7 @@ import {
   removeReplacedData,
   replaceData,
   type DataReplacement,
-} from '../../node/data/replace-data.ts';
+} from '../../lib/node/data/replace-data.ts';
 import { expectSuccess } from '../../lib/postgres/client/libpq/stderr.ts';
 import { findBaseBackupObstacle } from '../../lib/postgres/data/disk-space.ts';
 import { getOtherSiteSpec, type Site } from '../config/site.ts';

@@ -14,7 +14,7 @@ import { runProgram } from '../site/programs.ts';
 import { findTarProblem, listTarMembersArgv } from './failback-tar-check.ts';
 import { getBackupPath, openBackup, type FailbackBackup } from './failback-folder.ts';
 import { expectSuccess } from '../../lib/postgres/client/libpq/stderr.ts';
-import { createUnfinishedCopy, markCopyComplete } from '../../node/data/replace-data.ts';
+import { createUnfinishedCopy, markCopyComplete } from '../../lib/node/data/replace-data.ts';
 import { readControlData, requireFreeBytes, buildDataReplacement } from './base-backup.ts';
 import { createUserDirectory } from './data-folders.ts';
 import { siteCallArgv, type BackupCall } from '../login/calls.ts';

@@ -1,9 +1,9 @@
 // cfha sites init: writes a sites file and its secrets.
 import { dirname } from 'node:path';
-import { selectSshKeys, writeRegionFile, type InitOptions } from '../../init/command.ts';
-import type { InitTerminal } from '../../init/answers/interview.ts';
-import { parsePairs, splitWords } from '../../init/answers/questions.ts';
-import { createSecretFiles } from '../../init/secret-files.ts';
+import { selectSshKeys, writeRegionFile, type InitOptions } from '../../bootstrap/init/command.ts';
+import type { InitTerminal } from '../../bootstrap/init/answers/interview.ts';
+import { parsePairs, splitWords } from '../../bootstrap/init/answers/questions.ts';
+import { createSecretFiles } from '../../bootstrap/init/secret-files.ts';
 import { formatProblem } from '../../lib/config-file/yaml-file.ts';
 import { formatYaml } from '../../lib/config-file/yaml/writer.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';

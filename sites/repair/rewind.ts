@@ -10,7 +10,7 @@ import { recordKeptWal, summarizeKeptWal } from '../../lib/loss/kept-wal.ts';
 import { describeDiscardedWal } from '../../lib/loss/rules.ts';
 import { OperationalError, type Argv, type Result } from '../../lib/host/processes/exec.ts';
 import { expectSuccess } from '../../lib/postgres/client/libpq/stderr.ts';
-import { recoverInSingleUserMode } from '../../node/data/single-user-recovery.ts';
+import { recoverInSingleUserMode } from '../../lib/node/data/single-user-recovery.ts';
 import { buildDataPaths } from '../../lib/postgres/data/data-directory.ts';
 import {
   copySegments,

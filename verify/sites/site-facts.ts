@@ -8,7 +8,7 @@ import { listDirectory } from '../../lib/host/files/disk.ts';
 import { execAs, findUser, type User } from '../../lib/host/identity.ts';
 import { defineNodeCall } from '../../lib/host/node-calls/call.ts';
 import type { Argv, Exec } from '../../lib/host/processes/exec.ts';
-import { measureFileSystem } from '../../node/facts/file-system.ts';
+import { measureFileSystem } from '../../lib/node/facts/file-system.ts';
 import type { PairSpec } from '../../sites/config/schema.ts';
 import type { SiteName } from '../../sites/config/site-name.ts';
 import { watchUnitName } from '../../sites/rules/host-files.ts';

@@ -7,7 +7,7 @@ import { findNode, findPrimaryNode, getNodeName } from '../../lib/pacemaker/cib/
 import { queryCibArgv } from '../../lib/pacemaker/cib/state.ts';
 import { listPowerQueries } from '../../lib/pacemaker/fencing/device.ts';
 import { isSegmentName } from '../../lib/postgres/wal/wal-files.ts';
-import { followingRegionMessage, hasFollower } from '../../node/follower/presence.ts';
+import { followingRegionMessage, hasFollower } from '../../lib/node/follower/presence.ts';
 import { inspectCopyCall } from '../../status/collect/inspection/files.ts';
 import { readAgentParameters } from '../../status/facts/agent-parameters.ts';
 import { parseCibFacts, type CibFacts } from '../../status/facts/cib-facts.ts';

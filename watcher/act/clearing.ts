@@ -6,7 +6,7 @@ import { formatErrorMessage } from '../../lib/host/system-error.ts';
 import { findNode } from '../../lib/pacemaker/cib/region-view.ts';
 import { formatLastFailure, lastFailureAttribute } from '../../lib/pacemaker/last-failure.ts';
 import { cleanupArgv } from '../../lib/pacemaker/clone-resource.ts';
-import { runProgram, writeAttribute } from '../../roles/change/programs.ts';
+import { runProgram, writeAttribute } from '../../operate/roles/change/programs.ts';
 import { findClearingStep } from './clearing-rules.ts';
 import type { PostmasterEnd } from './postmaster.ts';
 import type { WatcherContext } from '../region.ts';

@@ -19,7 +19,7 @@ import { readValue } from '../../status/judge/servers/members.ts';
 import { readMeasuredRegion } from '../../status/read.ts';
 import type { Actor } from '../actor.ts';
 import { isSettled, type MeasureContext } from '../measurer.ts';
-import { writeAttribute } from '../../roles/change/programs.ts';
+import { writeAttribute } from '../../operate/roles/change/programs.ts';
 
 /** The mark stays as it is without a primary, because the election then reads it, and without a measurement. */
 async function renewMark({ view, node, exec, log }: MeasureContext, mayMark: boolean): Promise<string | undefined> {

@@ -16,7 +16,7 @@ import { readPreference, returnCaller } from '../../lib/pacemaker/placement/pref
 import { unitMs } from '../../lib/units/duration.ts';
 import { workTopic } from '../../status/facts/topics/placement.ts';
 import type { MeasureContext, Measurer } from '../measurer.ts';
-import { isUnitWorking } from '../../roles/change/programs.ts';
+import { isUnitWorking } from '../../operate/roles/change/programs.ts';
 
 /**
  * The test takes a free lock for a moment, which could make a command fail. So it runs only if a holder is recorded.

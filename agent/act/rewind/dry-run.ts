@@ -20,7 +20,7 @@ import { needsCheckpointForRewind, requestCheckpoint } from '../../../lib/postgr
 import type { Lsn } from '../../../lib/postgres/wal/lsn.ts';
 import { expandRestoreCommand } from '../../../lib/postgres/wal/restore-command.ts';
 import { shiftSegmentName } from '../../../lib/postgres/wal/wal-files.ts';
-import { findRewindObstacle } from '../../../node/data/replace-data.ts';
+import { findRewindObstacle } from '../../../lib/node/data/replace-data.ts';
 import { timeLeftMs, type ActionContext } from '../../context.ts';
 import { readControlData } from '../../look/control-file.ts';
 import { describeComparedServers, findMissingSegmentAt } from '../../look/divergence.ts';

@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import * as z from 'zod';
 import { isMissing, listDirectory, readText } from '../../../lib/host/files/disk.ts';
-import { lsnSchema } from '../../../wal/archive-contents/backups.ts';
+import { lsnSchema } from '../../wal/archive-contents/backups.ts';
 import { catchToolError, describeFailure, ToolError, type ToolProgram } from '../external/program.ts';
 import type { BackupTablespace } from '../tool.ts';
 import {

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { parseJson } from '../../../lib/json.ts';
 import { recordOf } from '../../../lib/record-schema.ts';
-import { lsnSchema } from '../../../wal/archive-contents/backups.ts';
+import { lsnSchema } from '../../wal/archive-contents/backups.ts';
 import { ToolError } from '../external/program.ts';
 
 export const backupListSchema = z.array(z.object({ backup_id: z.string().regex(/^\w[\w.-]*$/), status: z.string() }));

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { timeOfDayMs } from '../../../lib/host/clock.ts';
 import { deleteFile, isMissing } from '../../../lib/host/files/disk.ts';
 import type { Job } from '../../../lib/jobs/job.ts';
-import type { Backup } from '../../../wal/archive-contents/backups.ts';
+import type { Backup } from '../../wal/archive-contents/backups.ts';
 import { listExpiredByAge } from '../../rules/retention.ts';
 import { writePrivateFile } from '../../work-directory.ts';
 import { describeFailure, ToolError } from '../external/program.ts';

@@ -4,7 +4,7 @@ import { isMissing } from '../../../lib/host/files/disk.ts';
 import type { Job } from '../../../lib/jobs/job.ts';
 import { locateProgram, tryProgram } from '../../../lib/jobs/programs.ts';
 import { controlDataArgv, parseControlData } from '../../../lib/postgres/data/controldata.ts';
-import type { Backup } from '../../../wal/archive-contents/backups.ts';
+import type { Backup } from '../../wal/archive-contents/backups.ts';
 import { findGap } from '../../wal-survey.ts';
 import { openWalAccess } from '../external/archive.ts';
 import { catchToolError, describeFailure, ToolError } from '../external/program.ts';

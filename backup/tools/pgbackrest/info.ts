@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { parseJson, type Reviver } from '../../../lib/json.ts';
-import { lsnSchema } from '../../../wal/archive-contents/backups.ts';
+import { lsnSchema } from '../../wal/archive-contents/backups.ts';
 
 /** Each repository numbers its database clusters by itself, so `id` needs `repo-key`. */
 const clusterKeySchema = z.object({ id: z.number(), 'repo-key': z.number() });

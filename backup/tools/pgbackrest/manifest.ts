@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { parseJson } from '../../../lib/json.ts';
 import { limits } from '../../../lib/limits.ts';
 import type { Lsn } from '../../../lib/postgres/wal/lsn.ts';
-import { lsnSchema } from '../../../wal/archive-contents/backups.ts';
+import { lsnSchema } from '../../wal/archive-contents/backups.ts';
 import { ToolError } from '../external/program.ts';
 import type { BackupTablespace } from '../tool.ts';
 

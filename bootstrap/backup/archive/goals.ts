@@ -20,7 +20,7 @@ import type { RegionContext } from '../../context.ts';
 import { getHostFacts, type Facts } from '../../look/facts.ts';
 import type { Goal } from '../../engine/goal.ts';
 import { executablePath } from '../../../region/inventory/paths.ts';
-import { keepsSystemId } from '../../restore/backup-source.ts';
+import { keepsSystemId } from '../../source/restore/backup-source.ts';
 import { buildRepositoryConfiguredGoal, buildStanzaCreatedGoal } from '../repository/goals.ts';
 
 /** Returns the goals for the WAL archive that must be reached before PostgreSQL starts with archive_mode. */

@@ -7,7 +7,7 @@ import { findUser, execAs, getOwnIdentity } from '../../../lib/host/identity.ts'
 import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
 import { succeeds, runChecked } from '../../../lib/host/processes/checked.ts';
 import { OperationalError, type Exec } from '../../../lib/host/processes/exec.ts';
-import { viewSchema, withPlace, type View, type OpenPlace } from '../../restore/read-only-view.ts';
+import { viewSchema, withPlace, type View, type OpenPlace } from '../../source/restore/read-only-view.ts';
 import { serviceUser } from '../../server/data-directory.ts';
 
 /** Opens a repository from a node that may have none of its settings yet. Nothing is written. */

@@ -8,7 +8,7 @@ import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
 import { askProgram } from '../../../lib/host/processes/ask.ts';
 import { succeeds } from '../../../lib/host/processes/checked.ts';
 import { OperationalError, type Exec } from '../../../lib/host/processes/exec.ts';
-import { readRights } from '../../../node/facts/owners.ts';
+import { readRights } from '../../../lib/node/facts/owners.ts';
 import { executablePath } from '../../../region/inventory/paths.ts';
 
 async function findInstaller(exec: Exec): Promise<string | undefined> {

@@ -6,7 +6,7 @@ import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
 import type { Exec } from '../../../lib/host/processes/exec.ts';
 import { listPackagings } from '../../../lib/postgres/packagings.ts';
 import { megabyte } from '../../../lib/units/size.ts';
-import { readUnitProperties } from '../../../node/facts/units.ts';
+import { readUnitProperties } from '../../../lib/node/facts/units.ts';
 import { readMemoryInfo } from '../../hosts/capacity.ts';
 import { findServiceExec } from '../data-directory.ts';
 import { memoryRecordPrefix } from './settings.ts';

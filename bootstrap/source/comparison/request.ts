@@ -3,7 +3,7 @@ import { parseConfigText } from '../../../lib/postgres/settings/config-text.ts';
 import { callNode, type Hosts } from '../../../lib/host/hosts.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { parseAmount } from '../../../lib/postgres/settings/values.ts';
-import { nameSlot } from '../../../node/follower/record.ts';
+import { nameSlot } from '../../../lib/node/follower/record.ts';
 import type { Message } from '../../../region/messages.ts';
 import type { RegionContext } from '../../context.ts';
 import { listNodeNames } from '../../engine/requirements.ts';

@@ -3,7 +3,7 @@ import { listPaths } from '../../../lib/host/files/directories.ts';
 import { isDirectory } from '../../../lib/host/files/disk.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { getErrorCode } from '../../../lib/host/system-error.ts';
-import { measureFileSystem } from '../../../node/facts/file-system.ts';
+import { measureFileSystem } from '../../../lib/node/facts/file-system.ts';
 
 function requireRoom(data: string): void {
   const full = [data, ...listPaths(`${data}/pg_tblspc`)]

@@ -17,8 +17,8 @@ import {
 } from '../../../lib/host/files/tree.ts';
 import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
-import { listVersionDirectories, requireNoMount } from '../../../node/data/places.ts';
-import { attach, detach, discardTablespaces, relink, stageTablespace } from '../../../node/data/volumes.ts';
+import { listVersionDirectories, requireNoMount } from '../../../lib/node/data/places.ts';
+import { attach, detach, discardTablespaces, relink, stageTablespace } from '../../../lib/node/data/volumes.ts';
 import { decodeName, runSql, splitLines, type Client } from './clients.ts';
 import { runProgram, tryProgram } from './programs.ts';
 import { remarksSchema, type Remark } from './remarks.ts';

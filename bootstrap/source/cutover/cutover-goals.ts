@@ -14,7 +14,7 @@ import { isManagedByPacemaker } from '../../database/standby-goals.ts';
 import { getLogin, isOldServerStopped, listFollowingNodes, seenFrom, hasEndedStream } from './facts.ts';
 import { forgetFollowerCommand } from './follow-goals.ts';
 import { formatConninfo } from '../../../lib/postgres/client/conninfo.ts';
-import { endPositionFile } from '../../../node/follower/record.ts';
+import { endPositionFile } from '../../../lib/node/follower/record.ts';
 import { listAgentParameters } from '../../../region/file/schema.ts';
 import { serviceUser } from '../../server/data-directory.ts';
 import { completeFollowerCall, stopOldServerCall } from '../follower/stop.ts';

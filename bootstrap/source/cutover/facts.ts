@@ -1,8 +1,8 @@
 // What the goals and findings of a move ask about the followers and the old server. Pure.
 import { getOwn } from '../../../lib/own-property.ts';
-import type { Login, OldServer } from '../../../node/follower/old-server.ts';
-import type { FollowerRecord } from '../../../node/follower/record.ts';
-import { judgeStream, type Stream } from '../../../node/follower/stream.ts';
+import type { Login, OldServer } from '../../../lib/node/follower/old-server.ts';
+import type { FollowerRecord } from '../../../lib/node/follower/record.ts';
+import { judgeStream, type Stream } from '../../../lib/node/follower/stream.ts';
 import type { RegionContext } from '../../context.ts';
 import type { Facts } from '../../look/facts.ts';
 import { isManagedByPacemaker } from '../../database/standby-goals.ts';

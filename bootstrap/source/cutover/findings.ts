@@ -1,8 +1,8 @@
 // Why the nodes cannot follow the old server, or why a cutover or its abort is refused. Pure.
 import { lagLimits } from '../../../lib/postgres/lag-limits.ts';
 import { formatSize } from '../../../lib/units/size.ts';
-import type { OldServer } from '../../../node/follower/old-server.ts';
-import { nameSlot } from '../../../node/follower/record.ts';
+import type { OldServer } from '../../../lib/node/follower/old-server.ts';
+import { nameSlot } from '../../../lib/node/follower/record.ts';
 import type { Message } from '../../../region/messages.ts';
 import type { RegionContext } from '../../context.ts';
 import { listNodeNames } from '../../engine/requirements.ts';

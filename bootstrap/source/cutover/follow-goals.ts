@@ -1,9 +1,9 @@
 // The goals that the nodes follow the old server (`postgres.source.clone.follow`), and that they give this up.
 import { buildGoalCall } from '../../../lib/host/node-calls/call.ts';
-import { nameSlot, type Follower } from '../../../node/follower/record.ts';
+import { nameSlot, type Follower } from '../../../lib/node/follower/record.ts';
 import { listNodeNames } from '../../engine/requirements.ts';
 import { beginFollowerCall, forgetFollowerCall, startFollowerCall, stopFollowerCall } from '../follower/server.ts';
-import { canResume, describeStream } from '../../../node/follower/stream.ts';
+import { canResume, describeStream } from '../../../lib/node/follower/stream.ts';
 import type { RegionContext } from '../../context.ts';
 import { serviceUser } from '../../server/data-directory.ts';
 import type { Facts } from '../../look/facts.ts';

@@ -17,8 +17,8 @@ import {
   loginSchema,
   queryOldServer,
   withOldServer,
-} from '../../../node/follower/old-server.ts';
-import type { OldServer } from '../../../node/follower/old-server.ts';
+} from '../../../lib/node/follower/old-server.ts';
+import type { OldServer } from '../../../lib/node/follower/old-server.ts';
 import {
   findOwner,
   followerRecordFile,
@@ -29,7 +29,7 @@ import {
   saveFollowerRecord,
   endPositionFile,
   type Follower,
-} from '../../../node/follower/record.ts';
+} from '../../../lib/node/follower/record.ts';
 import { runChecked } from '../../../lib/host/processes/checked.ts';
 
 const runtimeFolder = 'cfha-follower';

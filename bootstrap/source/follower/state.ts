@@ -2,8 +2,8 @@
 import { z } from 'zod';
 import { exists } from '../../../lib/host/files/disk.ts';
 import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
-import { loginSchema, oldServerStateSchema, readOldServer } from '../../../node/follower/old-server.ts';
-import { followerRecordSchema, readFollowerRecord, readEndPosition } from '../../../node/follower/record.ts';
+import { loginSchema, oldServerStateSchema, readOldServer } from '../../../lib/node/follower/old-server.ts';
+import { followerRecordSchema, readFollowerRecord, readEndPosition } from '../../../lib/node/follower/record.ts';
 import { isFollowerRunning, readReplay } from './server.ts';
 
 /** The copies of the CIB that a cutover edits before it stops the old server. */

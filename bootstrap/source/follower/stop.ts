@@ -13,7 +13,7 @@ import {
   loginSchema,
   queryOldServer,
   withOldServer,
-} from '../../../node/follower/old-server.ts';
+} from '../../../lib/node/follower/old-server.ts';
 import {
   findOwner,
   nameSlot,
@@ -23,7 +23,7 @@ import {
   saveEndPosition,
   saveFollowerRecord,
   type FollowerRecord,
-} from '../../../node/follower/record.ts';
+} from '../../../lib/node/follower/record.ts';
 import { goBackCommand } from '../shutdown/bar.ts';
 import { shutDownForGood, unbar } from '../shutdown/shutdown.ts';
 import { installStagedSlots, listCarriedSlots, stageSlotHistory, stageSlots } from '../slots/carry.ts';

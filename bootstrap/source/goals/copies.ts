@@ -19,9 +19,9 @@ import {
   placeTablespacesCall,
   type Destination,
 } from '../copy/tablespaces.ts';
-import { findBackupSource, type BackupSource } from '../../restore/backup-source.ts';
+import { findBackupSource, type BackupSource } from '../restore/backup-source.ts';
 import type { Command } from '../../engine/goal.ts';
-import { buildRestoreCommands } from '../../restore/restored-instance.ts';
+import { buildRestoreCommands } from '../restore/restored-instance.ts';
 import { copyServerSettingsCall, copyStoredSettingsCall } from '../copy/settings.ts';
 import { retireDirectoryCall, retireServerCall } from '../shutdown/after-copy.ts';
 import type { UpgradeSource } from '../upgrade/old-database.ts';

@@ -1,7 +1,7 @@
 // The commands that make the first node's instance what the old server was to its applications: settings, access
 // rules, indexes. They fit every kind of source.
 import { buildGoalCall, parseCallAnswer } from '../../../lib/host/node-calls/call.ts';
-import { adaptDataCall } from '../../../node/data/settings-files.ts';
+import { adaptDataCall } from '../../../lib/node/data/settings-files.ts';
 import { listRegionRules } from '../../../region/access/region-rules.ts';
 import { usesTls } from '../../../region/file/schema.ts';
 import { authorityFilePath } from '../../../region/inventory/paths.ts';

@@ -7,7 +7,7 @@ import { isLink, listMatching, readLinkTarget } from '../../../lib/host/files/tr
 import { continueAs } from '../../../lib/host/identity.ts';
 import { callWith, defineNodeCall } from '../../../lib/host/node-calls/call.ts';
 import { OperationalError, type Exec } from '../../../lib/host/processes/exec.ts';
-import { listVersionDirectories } from '../../../node/data/places.ts';
+import { listVersionDirectories } from '../../../lib/node/data/places.ts';
 import { serviceUser } from '../../server/data-directory.ts';
 import { decodeName, listDatabases, tryScript, trySql, type Client } from '../copy/clients.ts';
 import { databaseRemarksSql, serverRemarksSql } from '../copy/inventory-sql.ts';

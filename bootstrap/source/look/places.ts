@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { isDirectory } from '../../../lib/host/files/disk.ts';
 import { callNode, type Hosts } from '../../../lib/host/hosts.ts';
 import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
-import { measureFileSystem } from '../../../node/facts/file-system.ts';
+import { measureFileSystem } from '../../../lib/node/facts/file-system.ts';
 import type { RegionContext } from '../../context.ts';
 import { serviceUser } from '../../server/data-directory.ts';
 import { tryProgram } from '../copy/programs.ts';

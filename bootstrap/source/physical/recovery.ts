@@ -11,7 +11,7 @@ import {
   libraryNames,
   listLibraryDirectories,
 } from '../../../lib/postgres/second-server/installation.ts';
-import { listTablespaceLinks } from '../../../node/data/places.ts';
+import { listTablespaceLinks } from '../../../lib/node/data/places.ts';
 import { serviceUser } from '../../server/data-directory.ts';
 import { trySql, type Client } from '../copy/clients.ts';
 import { listLosses, listRemarks, readBoth, readInventory, type Inventory } from '../copy/comparison.ts';

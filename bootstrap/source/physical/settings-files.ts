@@ -7,7 +7,7 @@ import { findEntry, leadsToFile, listMatching, resolvePath } from '../../../lib/
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { limits } from '../../../lib/limits.ts';
 import { parseConfigText, quoteConfigValue } from '../../../lib/postgres/settings/config-text.ts';
-import { findConfig } from '../../../node/data/layout.ts';
+import { findConfig } from '../../../lib/node/data/layout.ts';
 
 /** `data`: without links. `isCopy`: the files outside the data directory are those of the node, not of the source. */
 export type Origin = Readonly<{ data: string; isCopy: boolean; version: number }>;

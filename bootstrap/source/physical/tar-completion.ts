@@ -19,7 +19,7 @@ import { continueAs } from '../../../lib/host/identity.ts';
 import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { wasShutDownCleanly } from '../../../lib/postgres/data/controldata.ts';
-import { listVersionDirectories } from '../../../node/data/places.ts';
+import { listVersionDirectories } from '../../../lib/node/data/places.ts';
 import { runProgram, tryProgram, writePrivateFile } from '../copy/programs.ts';
 import { remarksSchema, type Remark } from '../copy/remarks.ts';
 import { reserveSourceFile } from '../copy/source-files.ts';

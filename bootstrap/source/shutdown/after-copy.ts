@@ -6,7 +6,7 @@ import { isPresent, removeFile } from '../../../lib/host/files/tree.ts';
 import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import type { Session } from '../../../lib/postgres/client/session.ts';
-import { checkpointLimitMs, loginSchema, withOldServer } from '../../../node/follower/old-server.ts';
+import { checkpointLimitMs, loginSchema, withOldServer } from '../../../lib/node/follower/old-server.ts';
 import { listDatabases, runSql, splitLines, type Client } from '../copy/clients.ts';
 import { readBoth, readInventory, requireNoLoss } from '../copy/comparison.ts';
 import { tryProgram, writePrivateFile } from '../copy/programs.ts';

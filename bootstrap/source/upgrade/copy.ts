@@ -18,8 +18,8 @@ import {
 import { keepFilesPrivate } from '../../../lib/host/files/umask.ts';
 import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
-import { listTablespaceLinks, listVersionDirectories, readVersion } from '../../../node/data/places.ts';
-import { listWal } from '../../../node/data/wal-volume.ts';
+import { listTablespaceLinks, listVersionDirectories, readVersion } from '../../../lib/node/data/places.ts';
+import { listWal } from '../../../lib/node/data/wal-volume.ts';
 import { describeDatabases } from '../look/source-reader.ts';
 import { runProgram, tryProgram } from '../copy/programs.ts';
 import { remarksSchema, type Remark } from '../copy/remarks.ts';

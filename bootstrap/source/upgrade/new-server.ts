@@ -10,7 +10,7 @@ import { formatCommandLine } from '../../../lib/host/processes/shell.ts';
 import { formatSettings, leastSlots, type ServerSettings } from '../../../lib/postgres/second-server/settings.ts';
 import { recordOf } from '../../../lib/record-schema.ts';
 import { megabyte } from '../../../lib/units/size.ts';
-import { readVersion } from '../../../node/data/places.ts';
+import { readVersion } from '../../../lib/node/data/places.ts';
 import { splitLines } from '../copy/clients.ts';
 import { expectSuccess } from '../copy/programs.ts';
 import { readControlValue, upgradeSourceSchema } from './old-database.ts';

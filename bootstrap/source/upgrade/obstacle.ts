@@ -12,8 +12,8 @@ import {
 import { isExecutableFile } from '../../../lib/host/files/disk.ts';
 import { buildCallCommand, callWith, defineNodeCall, parseCallAnswer } from '../../../lib/host/node-calls/call.ts';
 import { OperationalError, type Exec } from '../../../lib/host/processes/exec.ts';
-import { readLayout } from '../../../node/data/layout.ts';
-import { measureFileSystem } from '../../../node/facts/file-system.ts';
+import { readLayout } from '../../../lib/node/data/layout.ts';
+import { measureFileSystem } from '../../../lib/node/facts/file-system.ts';
 import type { RegionContext } from '../../context.ts';
 import { serviceUser } from '../../server/data-directory.ts';
 import { describeFailure, tryProgram } from '../copy/programs.ts';

@@ -11,8 +11,8 @@ import { listPackagings } from '../../../lib/postgres/packagings.ts';
 import { libraryNames, listLibraryDirectories } from '../../../lib/postgres/second-server/installation.ts';
 import { parsePidFile, type PidFile } from '../../../lib/postgres/server/pidfile.ts';
 import { parseConfigText } from '../../../lib/postgres/settings/config-text.ts';
-import { readLayout } from '../../../node/data/layout.ts';
-import { getUserName } from '../../../node/data/places.ts';
+import { readLayout } from '../../../lib/node/data/layout.ts';
+import { getUserName } from '../../../lib/node/data/places.ts';
 import { expectSuccess, tryProgram } from '../copy/programs.ts';
 
 /** Runs a program as the service user. */

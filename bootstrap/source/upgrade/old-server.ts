@@ -1,7 +1,7 @@
 // Runs the old server of an upgrade, and reads what the new one must take from it.
 import { listMatching } from '../../../lib/host/files/tree.ts';
 import { inheritedNames, type ServerSettings } from '../../../lib/postgres/second-server/settings.ts';
-import { listVersionDirectories } from '../../../node/data/places.ts';
+import { listVersionDirectories } from '../../../lib/node/data/places.ts';
 import { runSql, splitLines, trySql, type Client } from '../copy/clients.ts';
 import { writePrivateFile } from '../copy/programs.ts';
 import { findConfigured, isLeftOver, listLocatingOptions, readConfigured } from './old-database.ts';

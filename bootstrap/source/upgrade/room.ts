@@ -9,7 +9,12 @@ import {
 } from '../../../lib/host/files/tree.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { megabyte } from '../../../lib/units/size.ts';
-import { listTablespaceLinks, listVersionDirectories, readLocation, readVersion } from '../../../node/data/places.ts';
+import {
+  listTablespaceLinks,
+  listVersionDirectories,
+  readLocation,
+  readVersion,
+} from '../../../lib/node/data/places.ts';
 
 /** The bytes that each directory will get. A directory need not exist. */
 export const sizesSchema = z.array(z.object({ place: z.string(), bytes: z.number() })).readonly();

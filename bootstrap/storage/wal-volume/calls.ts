@@ -6,8 +6,8 @@ import { withUmask } from '../../../lib/host/files/umask.ts';
 import { requireUser } from '../../../lib/host/identity.ts';
 import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
-import { requireUnused } from '../../../node/data/places.ts';
-import { attachWal, measureWal, removeWal, requireWalRoom } from '../../../node/data/wal-volume.ts';
+import { requireUnused } from '../../../lib/node/data/places.ts';
+import { attachWal, measureWal, removeWal, requireWalRoom } from '../../../lib/node/data/wal-volume.ts';
 import { makeUserDirectory } from '../user-directory.ts';
 import { hasUnfinishedWal, walPlacesSchema } from './volume-facts.ts';
 

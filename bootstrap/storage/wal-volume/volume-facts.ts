@@ -4,10 +4,10 @@ import * as z from 'zod';
 import { isRootControlledPath } from '../../../lib/host/files/as-owner.ts';
 import { readOrUndefined } from '../../../lib/host/files/bounded-read.ts';
 import { exists, listDirectory } from '../../../lib/host/files/disk.ts';
-import { measureFileSystem } from '../../../node/facts/file-system.ts';
-import { findFstabSource, isMountPoint, listParents } from '../../../node/facts/mounts.ts';
+import { measureFileSystem } from '../../../lib/node/facts/file-system.ts';
+import { findFstabSource, isMountPoint, listParents } from '../../../lib/node/facts/mounts.ts';
 import { isOwned, readLinkTarget, resolvePath } from '../../../lib/host/files/tree.ts';
-import { listWal } from '../../../node/data/wal-volume.ts';
+import { listWal } from '../../../lib/node/data/wal-volume.ts';
 
 /**
  * What can be true of the directory for the WAL. `owned`: it exists, and belongs to the service user. `linked`: pg_wal

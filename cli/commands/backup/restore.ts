@@ -182,7 +182,7 @@ export const restoreRegionDeclaration = declareCommand({
         value === undefined ? [] : `--${name}=${value}`,
       );
     const { restoreTo } = await import('../../../backup/restore-region/steps.ts');
-    const { procedureCommand } = await import('../../../update/command.ts');
+    const { procedureCommand } = await import('../../../operate/update/command.ts');
     const restore = restoreTo(listOptions(to?.resolved), listOptions(to?.typed));
     return procedureCommand({ ...options, restore, settings }, terminal());
   },

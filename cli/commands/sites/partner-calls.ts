@@ -26,7 +26,7 @@ export const partnerCallDeclarations: readonly Command[] = [
     run: async ({ call }, { output }) => {
       const { answerCommand } = await import('../../../sites/login/answer.ts');
       const { listFactCommands } = await import('../../../verify/sites/pair-facts.ts');
-      const { pairRecordsCommand } = await import('../../../history/pair-records.ts');
+      const { pairRecordsCommand } = await import('../../../status/history/pair-records.ts');
       return answerCommand(call, (pair) => [...listFactCommands(pair), pairRecordsCommand], output);
     },
   }),
@@ -57,7 +57,7 @@ export const partnerCallDeclarations: readonly Command[] = [
       if (record !== true)
         return (await import('../../../sites/status/command.ts')).printSiteView({ config }, terminal());
       const { recordStatusCommand } = await import('../../../sites/status/recorder.ts');
-      const { createSiteEventTask } = await import('../../../history/recorder/site-events.ts');
+      const { createSiteEventTask } = await import('../../../status/history/recorder/site-events.ts');
       return recordStatusCommand(output, createSiteEventTask(output.out));
     },
   }),

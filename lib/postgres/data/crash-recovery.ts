@@ -1,4 +1,4 @@
-// Derives the settings of a crash recovery (node/data/single-user-recovery.ts) from a stopped server's files.
+// Derives the settings of a crash recovery (lib/node/data/single-user-recovery.ts) from a stopped server's files.
 // docs/decisions/0036.
 import { join } from 'node:path';
 import { readBoundedText } from '../../host/files/bounded-read.ts';

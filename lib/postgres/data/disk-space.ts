@@ -1,4 +1,4 @@
-// Checks whether a base backup fits next to the data directory of this host. node/data/clone-room.ts also checks the
+// Checks whether a base backup fits next to the data directory of this host. lib/node/data/clone-room.ts also checks the
 // other file systems.
 import { statfsSync } from 'node:fs';
 

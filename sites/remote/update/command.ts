@@ -10,7 +10,7 @@ import {
   refusesOwnReboot,
   type ProcedureOptions,
   type ProposeProcedure,
-} from '../../../update/command.ts';
+} from '../../../operate/update/command.ts';
 import { hasRegion } from '../../config/site-hosts.ts';
 import { listPairServers, type DescribedPair } from '../described-pair.ts';
 import { fetchInstalledConfig } from '../installed-config.ts';

@@ -1,13 +1,13 @@
 // Plans the rolling update of a pair. Throws `OperationalError` for a refusal, and changes nothing.
-import type { Procedure } from '../../../node/procedure/record.ts';
+import type { Procedure } from '../../../lib/node/procedure/record.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import type { TransactionNotes, TransactionOptions } from '../../../lib/postgres/transactions/long.ts';
 import { findVersionRefusal } from '../../../lib/postgres/versions.ts';
-import type { ProcedureRequest } from '../../../update/plan.ts';
-import { describeStart, readProcedure, type ProcedurePlan } from '../../../update/procedure.ts';
-import { asPostgresArgv, listNodes, runOn } from '../../../update/region.ts';
-import { explainSwitchoverRefusal, planAbandonment, planRollingSteps } from '../../../update/rolling-plan.ts';
-import { mindTransactions } from '../../../update/transactions.ts';
+import type { ProcedureRequest } from '../../../operate/update/plan.ts';
+import { describeStart, readProcedure, type ProcedurePlan } from '../../../operate/update/procedure.ts';
+import { asPostgresArgv, listNodes, runOn } from '../../../operate/update/region.ts';
+import { explainSwitchoverRefusal, planAbandonment, planRollingSteps } from '../../../operate/update/rolling-plan.ts';
+import { mindTransactions } from '../../../operate/update/transactions.ts';
 import type { PairSpec } from '../../config/schema.ts';
 import { remoteCommand } from '../../paths.ts';
 import { sendPauseRequest } from '../../pause/messages.ts';

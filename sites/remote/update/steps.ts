@@ -2,7 +2,7 @@
 import { OperationalError, type Argv } from '../../../lib/host/processes/exec.ts';
 import { lagLimits } from '../../../lib/postgres/lag-limits.ts';
 import { formatSize } from '../../../lib/units/size.ts';
-import { createStep, type Procedure, type Step } from '../../../update/procedure.ts';
+import { createStep, type Procedure, type Step } from '../../../operate/update/procedure.ts';
 import {
   asPostgresArgv,
   clientArgv,
@@ -10,8 +10,8 @@ import {
   runOn,
   waitForState,
   type ProcedureHosts,
-} from '../../../update/region.ts';
-import { listHostUpdateSteps, type RollingOptions } from '../../../update/rolling.ts';
+} from '../../../operate/update/region.ts';
+import { listHostUpdateSteps, type RollingOptions } from '../../../operate/update/rolling.ts';
 import type { PairSpec } from '../../config/schema.ts';
 import { lockFile, remoteCommand } from '../../paths.ts';
 import type { SiteReport } from '../../status/judge/site-view.ts';

@@ -5,7 +5,7 @@ import {
 } from '../../../bootstrap/hosts/executable/installed-executable.ts';
 import type { ExitCode } from '../../../bootstrap/request.ts';
 import type { Message } from '../../../region/messages.ts';
-import { performUpgrade } from '../../../update/cfha-upgrade/rollout.ts';
+import { performUpgrade } from '../../../operate/update/cfha-upgrade/rollout.ts';
 import { mergeSiteAndWitnessFacts, type PairFacts } from '../../bootstrap/facts.ts';
 import { listPairFindings } from '../../bootstrap/findings.ts';
 import { listPairGoals } from '../../bootstrap/plan.ts';

@@ -11,7 +11,7 @@ import { listSupportedPackagings } from '../../../lib/postgres/packagings.ts';
 import { formatAgentName, isOwnAgent, ownAgent } from '../../../meta/agent-names.ts';
 import { executablePath } from '../../../meta/executable-path.ts';
 import { watcherName } from '../../../meta/watcher.ts';
-import { readUnitProperties, type UnitProperties } from '../../../node/facts/units.ts';
+import { readUnitProperties, type UnitProperties } from '../../../lib/node/facts/units.ts';
 import type { clusterSoftwareSchema } from '../../facts/inspection.ts';
 import { awaitAll, readOutput } from './programs.ts';
 

@@ -11,8 +11,8 @@ import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
 import type { Exec } from '../../../lib/host/processes/exec.ts';
 import { maskSecretForms } from '../../../lib/host/secrets/forms.ts';
 import { expandRestoreCommand } from '../../../lib/postgres/wal/restore-command.ts';
-import { measureFileSystem } from '../../../node/facts/file-system.ts';
-import { debianConfigRoot, listDebianClusters } from '../../../node/facts/starters.ts';
+import { measureFileSystem } from '../../../lib/node/facts/file-system.ts';
+import { debianConfigRoot, listDebianClusters } from '../../../lib/node/facts/starters.ts';
 import { copySchema, filesSchema, type tablespacesSchema } from '../../facts/inspection.ts';
 import { readOutput } from './programs.ts';
 

@@ -14,8 +14,8 @@ import {
   listAutomaticInstallations,
   listAutomaticRestarts,
   readAutomaticUpdates,
-} from '../../../node/facts/automatic-updates.ts';
-import { readStarters, selectStartersForData } from '../../../node/facts/starters.ts';
+} from '../../../lib/node/facts/automatic-updates.ts';
+import { readStarters, selectStartersForData } from '../../../lib/node/facts/starters.ts';
 import { readAgentParameters } from '../../facts/agent-parameters.ts';
 import type { hostSchema } from '../../facts/inspection.ts';
 import { createMonitorContext } from '../server/local-query.ts';

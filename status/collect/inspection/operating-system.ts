@@ -4,7 +4,7 @@ import { exists, readText } from '../../../lib/host/files/disk.ts';
 import type { User } from '../../../lib/host/identity.ts';
 import type { Exec } from '../../../lib/host/processes/exec.ts';
 import { getOwn } from '../../../lib/own-property.ts';
-import { readInterfaces, resolveNames } from '../../../node/facts/network.ts';
+import { readInterfaces, resolveNames } from '../../../lib/node/facts/network.ts';
 import type { operatingSystemSchema } from '../../facts/inspection.ts';
 import { awaitAll, readOutput } from './programs.ts';
 

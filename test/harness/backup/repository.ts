@@ -13,7 +13,7 @@ import {
 } from '../../../bootstrap/backup/repository/goals.ts';
 import { findRepository, repositoryFiles } from '../../../region/repository/repository.ts';
 import { regionBackupSchema } from '../../../region/file/schema/repository.ts';
-import { collectArchiveFindings } from '../../../bootstrap/restore/preflight.ts';
+import { collectArchiveFindings } from '../../../bootstrap/source/restore/preflight.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
 import { localExec } from '../../../lib/host/processes/spawn.ts';
 import { contextOf, describeMessage, look, reach } from '../bootstrap/server.ts';

@@ -1,5 +1,5 @@
 // All endings: planned changes, failures, divergence, the standby's data and full disks.
-import { losslessMessage } from '../../../roles/switchover/steps.ts';
+import { losslessMessage } from '../../../operate/roles/switchover/steps.ts';
 import { primaryOf } from '../region/seen.ts';
 import type { Stage } from '../region/stage.ts';
 import { untilMoreRows } from '../region/survived.ts';

@@ -1,8 +1,8 @@
 // A server as the only node of a major upgrade. The steps' commands run on this host, without Pacemaker.
 import type { Hosts } from '../../../lib/host/hosts.ts';
 import { localExec } from '../../../lib/host/processes/spawn.ts';
-import type { Procedure } from '../../../update/procedure.ts';
-import type { ConnectedRegion } from '../../../update/region.ts';
+import type { Procedure } from '../../../operate/update/procedure.ts';
+import type { ConnectedRegion } from '../../../operate/update/region.ts';
 import { aSpec } from '../../unit/bootstrap/pretend-hosts.ts';
 import { say } from '../suite/case.ts';
 import type { Instance } from './instance.ts';

@@ -7,7 +7,7 @@ import { startServerArgv } from '../../../bootstrap/server/commands.ts';
 import { executablePath } from '../../../region/inventory/paths.ts';
 import type { Command, Goal } from '../../../bootstrap/engine/goal.ts';
 import { buildInstanceInitialisedGoal } from '../../../bootstrap/database/instance-goal.ts';
-import { collectArchiveFindings } from '../../../bootstrap/restore/preflight.ts';
+import { collectArchiveFindings } from '../../../bootstrap/source/restore/preflight.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
 import { localExec } from '../../../lib/host/processes/spawn.ts';
 import { addServer, type World } from '../backup/servers.ts';

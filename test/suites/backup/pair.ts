@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { buildRestoreCommand } from '../../../sites/commands/standby-files.ts';
 import { stateFolder } from '../../../sites/paths.ts';
-import { markFileName } from '../../../wal/archive-contents/mark.ts';
+import { markFileName } from '../../../backup/wal/archive-contents/mark.ts';
 import {
   addServer,
   expectJob,

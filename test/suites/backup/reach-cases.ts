@@ -1,7 +1,7 @@
 // `check` and `list` promise only what a restore can reach.
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readBackupCatalog } from '../../../wal/archive-contents/backups.ts';
+import { readBackupCatalog } from '../../../backup/wal/archive-contents/backups.ts';
 import {
   addServer,
   archiveAll,

@@ -1,7 +1,7 @@
 // The backups in a world's archive.
 import { readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readBackupCatalog } from '../../../wal/archive-contents/backups.ts';
+import { readBackupCatalog } from '../../../backup/wal/archive-contents/backups.ts';
 import type { World } from '../../harness/backup/servers.ts';
 
 export const listFolders = ({ archive }: World) =>

@@ -1,6 +1,6 @@
 // Plays a provoked state: status, check, diagnose and the alerts of a real Prometheus must all report it, and nothing
 // afterwards.
-import { alerts } from '../../../serve/metrics/alerts.ts';
+import { alerts } from '../../../status/serve/metrics/alerts.ts';
 import type { StatusObject } from '../../../status/report/status-object.ts';
 import {
   monitoredCase,

@@ -7,7 +7,7 @@ import { addNodeCalls } from '../../../lib/host/node-calls/remote-program.ts';
 import type { Argv, Exec } from '../../../lib/host/processes/exec.ts';
 import { localExec } from '../../../lib/host/processes/spawn.ts';
 import { startLockHolder, type LockHolder } from '../../../lib/host/processes/long-running.ts';
-import { fileSystemCall } from '../../../node/facts/file-system.ts';
+import { fileSystemCall } from '../../../lib/node/facts/file-system.ts';
 import type { Rig } from '../../harness/agent/side.ts';
 import { root } from '../../harness/checkout.ts';
 import type { Case } from '../../harness/suite/case.ts';

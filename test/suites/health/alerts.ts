@@ -5,15 +5,15 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import type { HealthCheckResult } from '../../../serve/answer.ts';
-import { alerts } from '../../../serve/metrics/alerts.ts';
-import { formatMetrics } from '../../../serve/metrics/text.ts';
+import type { HealthCheckResult } from '../../../status/serve/answer.ts';
+import { alerts } from '../../../status/serve/metrics/alerts.ts';
+import { formatMetrics } from '../../../status/serve/metrics/text.ts';
 import type { RegionRecord } from '../../../lib/pacemaker/status-record.ts';
 import { siteProblems, type SiteProblemCode } from '../../../meta/status/site-problems.ts';
 import { statusProblems } from '../../../meta/status/problems.ts';
 import type { Site } from '../../harness/health/site.ts';
 import type { Case } from '../../harness/suite/case.ts';
-import { findingWith, primaryState, regionRecord, siteSummary, standbyState } from '../../unit/serve/states.ts';
+import { findingWith, primaryState, regionRecord, siteSummary, standbyState } from '../../unit/status/serve/states.ts';
 
 const rules = join(import.meta.dirname, '../../../docs/monitoring/cfha.rules.yaml');
 

@@ -8,7 +8,7 @@ import { primary, standbyOf, type Site } from '../../harness/health/site.ts';
 import { port, sql, start, stop, type Instance } from '../../harness/postgres/instance.ts';
 import type { Case } from '../../harness/suite/case.ts';
 import { waitUntil } from '../../harness/waiting.ts';
-import { aView } from '../../unit/roles/pretend-view.ts';
+import { aView } from '../../unit/operate/roles/pretend-view.ts';
 import { readServerCatalog } from '../../../status/collect/fitness/catalog.ts';
 
 function untilState({ data, folder }: Instance, fits: (state: HealthState) => boolean, role = '') {

@@ -9,7 +9,7 @@ import { completeServerStates } from '../../../status/collect/server/server-stat
 import { freePort, primary, type Site } from '../../harness/health/site.ts';
 import { sql, start, stop, type Instance } from '../../harness/postgres/instance.ts';
 import type { Case } from '../../harness/suite/case.ts';
-import { aView } from '../../unit/roles/pretend-view.ts';
+import { aView } from '../../unit/operate/roles/pretend-view.ts';
 
 async function readRole({ data, folder }: Instance, port: number, user = ''): Promise<string | undefined> {
   const view = aView({ parameters: { pgdata: data, socketdir: folder, pgport: String(port), monitor_user: user } });

@@ -3,7 +3,7 @@ import { execFileSync, type ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
-import { createServerChecker } from '../../../serve/watch.ts';
+import { createServerChecker } from '../../../status/serve/watch.ts';
 import { query } from '../../../lib/postgres/client/session.ts';
 import { healthRole, healthRoleSql } from '../../../lib/postgres/server/health-role.ts';
 import { notAllowed } from '../../harness/health/forbidden-statements.ts';

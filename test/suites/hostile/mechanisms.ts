@@ -323,12 +323,12 @@ const networks: readonly Mechanism[] = [
     name: 'cfha serve has a limit for each address',
     reversals: [
       {
-        file: 'serve/connection-budget.ts',
+        file: 'status/serve/connection-budget.ts',
         text: 'if (own.length >= ofAddress) return closeOldest(own);',
         without: '',
       },
       {
-        file: 'serve/connection-budget.ts',
+        file: 'status/serve/connection-budget.ts',
         text: ' || closeOldest(listConnectionsOfBusiestAddress(all))',
         without: '',
       },

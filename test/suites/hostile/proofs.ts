@@ -64,7 +64,7 @@ export const proofs: readonly Proof[] = [
   },
   {
     name: 'one address with hundreds of connections silences no cfha serve',
-    file: 'test/unit/serve/connection-budget.test.ts',
+    file: 'test/unit/status/serve/connection-budget.test.ts',
     says: ['one address with hundreds of connections'],
   },
   {

@@ -7,13 +7,13 @@ import { writeFileArgv } from '../../../lib/host/files/transfer.ts';
 import { buildCallCommand } from '../../../lib/host/node-calls/call.ts';
 import type { Argv, Command } from '../../../lib/host/processes/exec.ts';
 import { localExec } from '../../../lib/host/processes/spawn.ts';
-import { nameDirectoryCall, prepareDirectoryCall } from '../../../node/data/new-directory.ts';
+import { nameDirectoryCall, prepareDirectoryCall } from '../../../lib/node/data/new-directory.ts';
 import {
   adaptDataCall,
   checkUnchangedCall,
   commentOutCall,
   includeSettingsCall,
-} from '../../../node/data/settings-files.ts';
+} from '../../../lib/node/data/settings-files.ts';
 
 type Call = Pick<Command, 'argv' | 'input'>;
 
@@ -74,7 +74,7 @@ const acts: Readonly<Record<string, () => readonly Call[] | Promise<readonly Cal
     const { buildCallCommand } = await import('../../../lib/host/node-calls/call.ts');
     const { inspectNodeCall } = await import('../../../verify/static/node-calls.ts');
     const { formatCibWith } = await import('../../unit/verify/pretend-nodes.ts');
-    const { collectNodeFiles } = await import('../../../report/node-files.ts');
+    const { collectNodeFiles } = await import('../../../verify/support-report/node-files.ts');
     const cib = await readLocalCib();
     const { files, secrets } = await collectNodeFiles(localExec, cib, {});
     process.stdout.write([...secrets, ...files.map(({ text }) => text.slice(0, 65_536))].join('\n'));

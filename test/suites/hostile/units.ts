@@ -7,8 +7,8 @@ import { formatFeedService } from '../../../bootstrap/services/feed-service.ts';
 import { jobServiceTexts } from '../../../bootstrap/services/jobs.ts';
 import { pruneServiceFile, formatPruneService } from '../../../bootstrap/backup/archive/files.ts';
 import { formatWatcherService } from '../../../bootstrap/services/watcher.ts';
-import { buildSiteStatusUnit, siteStatusUnitFile } from '../../../serve/site-recorder.ts';
-import { serveUnitFile, buildServeUnit, buildStatusUnit, statusUnitFile } from '../../../serve/systemd-unit.ts';
+import { buildSiteStatusUnit, siteStatusUnitFile } from '../../../status/serve/site-recorder.ts';
+import { serveUnitFile, buildServeUnit, buildStatusUnit, statusUnitFile } from '../../../status/serve/systemd-unit.ts';
 import { listPossibleHostFiles } from '../../../sites/rules/host-files.ts';
 import { expectThat, type Case } from './server/case.ts';
 

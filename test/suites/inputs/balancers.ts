@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createParser, parseCommandLine } from '../../../cli/command-line.ts';
 import { buildCallCommand } from '../../../lib/host/node-calls/call.ts';
 import { testFilesCall } from '../../../lib/host/system-files/reader-test.ts';
-import { formatKeepalivedConfiguration } from '../../../lb/keepalived.ts';
+import { formatKeepalivedConfiguration } from '../../../bootstrap/lb/keepalived.ts';
 import { openTerminal } from '../../../lib/host/terminal.ts';
 import { must, type Server } from '../../harness/bootstrap/server.ts';
 import { recordedRegion } from '../../harness/region/kinds/recorded.ts';

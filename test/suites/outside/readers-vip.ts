@@ -1,7 +1,7 @@
 // What Pacemaker's scheduler makes of the rules for the readers' virtual IP.
 import assert from 'node:assert/strict';
-import { deriveReadersKey } from '../../../init/running-addresses.ts';
-import { derivePreferenceKey } from '../../../init/running-cluster.ts';
+import { deriveReadersKey } from '../../../bootstrap/init/running-addresses.ts';
+import { derivePreferenceKey } from '../../../bootstrap/init/running-cluster.ts';
 import { parseCibConfiguration } from '../../../lib/pacemaker/cib/configuration.ts';
 import { buildRegionView, findPrimaryNode } from '../../../lib/pacemaker/cib/region-view.ts';
 import { parseCib } from '../../../lib/pacemaker/cib/sections.ts';

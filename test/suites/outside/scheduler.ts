@@ -13,7 +13,7 @@ import { inEachRelease, type Release } from '../../harness/platforms/in-release.
 import { between, pick, seeded, type Random } from '../../harness/random.ts';
 import { say, type Case } from '../../harness/suite/case.ts';
 import { recordedCib } from './cluster-stack.ts';
-import { playNodeLosses } from '../../../diagnose/node-loss.ts';
+import { playNodeLosses } from '../../../verify/diagnose/node-loss.ts';
 
 const recorded = recordedCib.replace(
   '</resources>',

@@ -5,9 +5,9 @@ import type { RegionContext } from '../../../bootstrap/context.ts';
 import { formatArchiveSettings } from '../../../bootstrap/backup/archive/files.ts';
 import { repositoryFiles } from '../../../region/repository/repository.ts';
 import { localExec } from '../../../lib/host/processes/spawn.ts';
-import { runSwapSteps } from '../../../update/replacement.ts';
-import { expectRepositoryUpgradable, listRepositorySteps } from '../../../update/repository.ts';
-import { upgradeData } from '../../../update/upgrade-data.ts';
+import { runSwapSteps } from '../../../operate/update/replacement.ts';
+import { expectRepositoryUpgradable, listRepositorySteps } from '../../../operate/update/repository.ts';
+import { upgradeData } from '../../../operate/update/upgrade-data.ts';
 import { describeNode, runPreflight, setUpRepository, withNodeFiles } from '../../harness/backup/repository.ts';
 import { ensureCertificate, ensureSecret, withS3, type S3Server } from '../../harness/backup/s3.ts';
 import {

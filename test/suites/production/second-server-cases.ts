@@ -3,9 +3,9 @@
 import { copyFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { localExec } from '../../../lib/host/processes/spawn.ts';
-import { recoverInSingleUserMode } from '../../../node/data/single-user-recovery.ts';
-import { runSwapSteps } from '../../../update/replacement.ts';
-import { upgradeData } from '../../../update/upgrade-data.ts';
+import { recoverInSingleUserMode } from '../../../lib/node/data/single-user-recovery.ts';
+import { runSwapSteps } from '../../../operate/update/replacement.ts';
+import { upgradeData } from '../../../operate/update/upgrade-data.ts';
 import {
   addServer,
   asPostgres,

@@ -4,7 +4,7 @@ import { appendFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RegionContext } from '../../../bootstrap/context.ts';
 import { buildSettingsEdit } from '../../../bootstrap/server/data-directory.ts';
-import { includeSettingsCall } from '../../../node/data/settings-files.ts';
+import { includeSettingsCall } from '../../../lib/node/data/settings-files.ts';
 import { formatServerSettings } from '../../../bootstrap/server/server-settings.ts';
 import { listSettingTooLowFindings } from '../../../bootstrap/preflight/findings/settings/setting-use.ts';
 import { collectSourceFindings } from '../../../bootstrap/preflight/probes.ts';

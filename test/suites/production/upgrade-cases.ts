@@ -4,11 +4,11 @@ import { appendFileSync, existsSync, readdirSync, readFileSync, readlinkSync, wr
 import { join } from 'node:path';
 import { goBackCommand } from '../../../bootstrap/source/shutdown/bar.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
-import { expectMovableConfiguration } from '../../../update/configuration.ts';
-import { describeReplay } from '../../../update/region.ts';
-import { listAcceptSteps, runSwapSteps } from '../../../update/replacement.ts';
-import { awaitBackups, awaitReplay, expectUpgradable } from '../../../update/stopping/upgrade-checks.ts';
-import { runUpgradeFilesStep, upgradeData, upgradeTrialCopy } from '../../../update/upgrade-data.ts';
+import { expectMovableConfiguration } from '../../../operate/update/configuration.ts';
+import { describeReplay } from '../../../operate/update/region.ts';
+import { listAcceptSteps, runSwapSteps } from '../../../operate/update/replacement.ts';
+import { awaitBackups, awaitReplay, expectUpgradable } from '../../../operate/update/stopping/upgrade-checks.ts';
+import { runUpgradeFilesStep, upgradeData, upgradeTrialCopy } from '../../../operate/update/upgrade-data.ts';
 import {
   asPostgres,
   makeFolder,

@@ -1,7 +1,7 @@
 // A server of the production suite as the only node of a major upgrade. The steps' commands run on this host, without
 // Pacemaker.
-import type { Procedure } from '../../../update/procedure.ts';
-import type { ConnectedRegion } from '../../../update/region.ts';
+import type { Procedure } from '../../../operate/update/procedure.ts';
+import type { ConnectedRegion } from '../../../operate/update/region.ts';
 import { ensureInstallation, type MajorVersion } from '../../harness/postgres/installations.ts';
 import type { Instance } from '../../harness/postgres/instance.ts';
 import type { Stage } from '../../harness/production/stage.ts';

@@ -12,7 +12,7 @@ import { ensureInstallation } from '../../harness/postgres/installations.ts';
 import { sql, untilTrue } from '../../harness/postgres/instance.ts';
 import { runScript } from '../../harness/production/database.ts';
 import type { Case } from '../../harness/suite/case.ts';
-import { aView } from '../../unit/roles/pretend-view.ts';
+import { aView } from '../../unit/operate/roles/pretend-view.ts';
 import { aSpec } from '../../unit/bootstrap/pretend-hosts.ts';
 
 async function tellPauseFromDrift(plain: World): Promise<void> {

@@ -1,11 +1,11 @@
 // What a restore can reach: after a clone, a promotion, a recovery by hand, and while the archiver stands still.
 import { appendFileSync, existsSync, mkdirSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createServerChecker } from '../../../serve/watch.ts';
+import { createServerChecker } from '../../../status/serve/watch.ts';
 import { cloneLabel } from '../../../lib/postgres/data/base-backup.ts';
 import { healthRole, healthRoleSql } from '../../../lib/postgres/server/health-role.ts';
 import { findServerWarnings } from '../../../status/judge/servers/warnings.ts';
-import type { WalStatus } from '../../../wal/status.ts';
+import type { WalStatus } from '../../../backup/wal/status.ts';
 import { endCluster, makeCluster } from '../../harness/agent/cluster.ts';
 import { configure, transition } from '../../harness/agent/scenario.ts';
 import {

@@ -5,7 +5,7 @@ export type Equal = Pick<Mutant, 'file' | 'code' | 'change'> & { readonly why: s
 
 export const equal: readonly Equal[] = [
   {
-    file: 'wal/disk.ts',
+    file: 'backup/wal/disk.ts',
     code: 'for (let read = -1; read !== 0 && done < buffer.length; done += read)',
     change: '1 -> 2',
     why: 'any first value but 0 starts the loop, and the first read replaces it',
@@ -41,7 +41,7 @@ export const equal: readonly Equal[] = [
     why: 'the difference of equal positions is 0',
   },
   {
-    file: 'wal/prune/pruning.ts',
+    file: 'backup/wal/prune/pruning.ts',
     code: 'return buildSegmentName(0, lsn, segmentBytes).slice(8);',
     change: '0 -> 1',
     why: 'the timeline is cut off the name',
@@ -77,25 +77,25 @@ export const equal: readonly Equal[] = [
     why: 'every valid message is far shorter than either limit',
   },
   {
-    file: 'wal/archive-contents/listing.ts',
+    file: 'backup/wal/archive-contents/listing.ts',
     code: 'return one < other ? -1 : 1;',
     change: 'one < other -> one <= other',
     why: 'no two files have the same name',
   },
   {
-    file: 'wal/disk.ts',
+    file: 'backup/wal/disk.ts',
     code: 'for (let n = 0; n < shorter; n++) if (a[n] !== b[n]) return n;',
     change: 'n < shorter -> n <= shorter',
     why: 'the buffers differ in length then, so the same position is returned',
   },
   {
-    file: 'wal/file-call.ts',
+    file: 'backup/wal/file-call.ts',
     code: 'if (says !== undefined) process.stderr.write(cleanLines(`cfha wal ${call.action}: ${cleanLine(says, 2000)}\\n`));',
     change: '2000 -> 2001',
     why: 'the limit only bounds a line of the log',
   },
   {
-    file: 'wal/status.ts',
+    file: 'backup/wal/status.ts',
     code: 'const daysUntilFull = bytesPerDay > 0 ? freeBytes / bytesPerDay : undefined;',
     change: '0 -> 1',
     why: 'an archive grows by whole segments, never by one byte a day',
@@ -119,19 +119,19 @@ export const equal: readonly Equal[] = [
     why: 'both times lie in the past, so the present time is returned',
   },
   {
-    file: 'wal/archive-contents/histories.ts',
+    file: 'backup/wal/archive-contents/histories.ts',
     code: 'primary: line === undefined ? undefined : parseTimelineSummary(line),',
     change: 'line === undefined ? undefined : parseTimelineSummary(line) -> (parseTimelineSummary(line))',
     why: 'the parser also returns undefined for a missing line; only the type check needs the condition',
   },
   {
-    file: 'wal/disk.ts',
+    file: 'backup/wal/disk.ts',
     code: 'for (let read = -1; read !== 0 && done < buffer.length; done += read)',
     change: 'done < buffer.length -> done <= buffer.length',
     why: 'one more read of zero bytes returns 0, and ends the loop',
   },
   {
-    file: 'wal/disk.ts',
+    file: 'backup/wal/disk.ts',
     code: 'if (parts[0].length < chunkBytes) return undefined;',
     change: '0 -> 1',
     why: 'the two parts are equal here',

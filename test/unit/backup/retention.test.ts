@@ -4,9 +4,9 @@ import { expect, it } from '@jest/globals';
 import { dayMs, planExpiry, selectParentBackup } from '../../../backup/rules/retention.ts';
 import { selectBackup, type Lineage } from '../../../backup/rules/target.ts';
 import { buildSegmentName } from '../../../lib/postgres/wal/timeline-history.ts';
-import type { Backup } from '../../../wal/archive-contents/backups.ts';
-import type { WalFile } from '../../../wal/archive-contents/listing.ts';
-import { selectFilesToPrune } from '../../../wal/prune/pruning.ts';
+import type { Backup } from '../../../backup/wal/archive-contents/backups.ts';
+import type { WalFile } from '../../../backup/wal/archive-contents/listing.ts';
+import { selectFilesToPrune } from '../../../backup/wal/prune/pruning.ts';
 import { between, chance, seeded, type Random } from '../../harness/random.ts';
 
 const [segmentBytes, keepDays] = [1 << 20, 3];

@@ -3,7 +3,7 @@ import type { FileFacts } from '../../../bootstrap/look/call.ts';
 import { healthRole } from '../../../lib/postgres/server/health-role.ts';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { UnitFacts } from '../../../node/facts/units.ts';
+import type { UnitFacts } from '../../../lib/node/facts/units.ts';
 import { listVirtualIps } from '../../../region/inventory/virtual-ips.ts';
 import { buildRegionContext, type RegionContext } from '../../../bootstrap/context.ts';
 import type { CorosyncFacts, Facts, HostFacts } from '../../../bootstrap/look/facts.ts';

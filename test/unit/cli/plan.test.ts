@@ -6,7 +6,7 @@ import * as spawn from '../../../lib/host/processes/spawn.ts';
 import type { openTerminal } from '../../../lib/host/terminal.ts';
 import * as regionView from '../../../lib/pacemaker/cib/region-view.ts';
 import { attributes } from '../../../meta/attributes.ts';
-import { aView, primary, standby } from '../roles/pretend-view.ts';
+import { aView, primary, standby } from '../operate/roles/pretend-view.ts';
 
 const cib = readFileSync(new URL('../../recordings/cibadmin/2.1.5/region.xml', import.meta.url), 'utf8');
 const answers = new Map([
@@ -26,7 +26,7 @@ jest.unstable_mockModule('../../../lib/host/network/port-probe.ts', () => ({
 // The status opens connections of its own, which no Exec sees.
 const read = await import('../../../status/read.ts');
 jest.unstable_mockModule('../../../status/read.ts', () => ({ ...read, readRegionStatus: jest.fn() }));
-jest.unstable_mockModule('../../../roles/switchover/scheduled-run.ts', () => ({
+jest.unstable_mockModule('../../../operate/roles/switchover/scheduled-run.ts', () => ({
   findReasonToCancelSwitchover: jest.fn(),
 }));
 

@@ -2,8 +2,8 @@
 import { beforeEach, describe, expect, it, jest } from '@jest/globals';
 import { formatWatcherService } from '../../../bootstrap/services/watcher.ts';
 import type { CommandContext } from '../../../cli/context.ts';
-import * as health from '../../../serve/command.ts';
-import { buildStatusUnit } from '../../../serve/systemd-unit.ts';
+import * as health from '../../../status/serve/command.ts';
+import { buildStatusUnit } from '../../../status/serve/systemd-unit.ts';
 
 const started: [service: string, options: unknown][] = [];
 const note = (service: string) => (options: unknown) => {
@@ -12,12 +12,14 @@ const note = (service: string) => (options: unknown) => {
 };
 jest.unstable_mockModule('../../../watcher/command.ts', () => ({ runWatcher: note('watcher') }));
 jest.unstable_mockModule('../../../watcher/storage/guard.ts', () => ({ runStorageGuard: note('guard') }));
-jest.unstable_mockModule('../../../history/recorder/command.ts', () => ({ recordStatusCommand: note('recorder') }));
+jest.unstable_mockModule('../../../status/history/recorder/command.ts', () => ({
+  recordStatusCommand: note('recorder'),
+}));
 jest.unstable_mockModule('../../../watcher/service.ts', () => ({
   runMeasurements: note('measurements'),
   installMeasurements: note('installation'),
 }));
-jest.unstable_mockModule('../../../serve/command.ts', () => ({ ...health, serveCommand: note('endpoint') }));
+jest.unstable_mockModule('../../../status/serve/command.ts', () => ({ ...health, serveCommand: note('endpoint') }));
 
 const { createParser, parseCommandLine } = await import('../../../cli/command-line.ts');
 const watcher = await import('../../../cli/services/watcher.ts');

@@ -3,7 +3,7 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { documentedMessages } from '../../../cli/codes/catalogues.ts';
-import { alerts } from '../../../serve/metrics/alerts.ts';
+import { alerts } from '../../../status/serve/metrics/alerts.ts';
 import { root } from '../../harness/checkout.ts';
 import { productFolders } from '../../../scripts/folders.ts';
 import { productSources } from '../product-sources.ts';
@@ -95,7 +95,7 @@ test('the picture in architecture.md has the imports that dependency-cruiser all
   for (const folder of productFolders) {
     const closed = forbidden.find(({ name }) => name === `directions-of-${folder}`)?.to.path ?? '^()/';
     const allowed = productFolders.filter((other) => other !== folder && !new RegExp(closed).test(`${other}/`));
-    const common = ['node', 'lib', 'meta'].includes(folder) ? [] : ['node', 'lib', 'meta'];
+    const common = ['lib', 'meta'].includes(folder) ? [] : ['lib', 'meta'];
     expect([folder, [...(arrows.get(folder) ?? []), ...common].toSorted()]).toEqual([folder, allowed]);
   }
 });

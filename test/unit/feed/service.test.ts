@@ -11,8 +11,8 @@ import { parseFeedSpec } from '../../../feed/file/feed-file.ts';
 import { hashText } from '../../../lib/host/files/transfer.ts';
 import type { FeedServiceState } from '../../../meta/feed/service.ts';
 import { createLastingJudge } from '../../../status/facts/topics/feed-service.ts';
-import { describeRegionRollout } from '../../../update/cfha-upgrade/rolling.ts';
-import { upgradeHosts } from '../../../update/cfha-upgrade/rollout.ts';
+import { describeRegionRollout } from '../../../operate/update/cfha-upgrade/rolling.ts';
+import { upgradeHosts } from '../../../operate/update/cfha-upgrade/rollout.ts';
 import { aContext, aSpec, PretendHosts } from '../bootstrap/pretend-hosts.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'cfha-feed-'));

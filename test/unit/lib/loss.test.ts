@@ -12,14 +12,14 @@ import { recordKeptWal, summarizeKeptWal } from '../../../lib/loss/kept-wal.ts';
 import { combineLosses, type LossReport } from '../../../lib/loss/report.ts';
 import { describeDiscardedWal, mayBeAcknowledged } from '../../../lib/loss/rules.ts';
 import { parseOpenCommitList } from '../../../lib/postgres/wal/waldump.ts';
-import { confirmLossCommand } from '../../../roles/confirm-loss.ts';
+import { confirmLossCommand } from '../../../operate/roles/confirm-loss.ts';
 import { formatStatus } from '../../../status/present/status-text.ts';
 import { buildStatusJson } from '../../../status/report/status-json.ts';
 import { combineWork } from '../../../status/facts/topics/changes.ts';
 import { services } from '../../../status/present/check/services.ts';
 import { deriveRegion } from '../../../status/judge/region.ts';
 import { reportOnRegion } from '../../../status/report/region-status.ts';
-import { aView } from '../roles/pretend-view.ts';
+import { aView } from '../operate/roles/pretend-view.ts';
 
 const commit = (second: number): string =>
   `rmgr: Transaction len (rec/tot): 34/ 34, tx: 74${second}, lsn: 0/0300010${second}, prev 0/03000000, desc: COMMIT 2027-01-04 08:00:0${second}.123456 UTC\n`;

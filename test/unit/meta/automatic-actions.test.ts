@@ -10,7 +10,7 @@ import { startMeasuring, type MeasureContext } from '../../../watcher/measurer.t
 import { obeyTurnOff } from '../../../watcher/publisher.ts';
 import { createStandingSession } from '../../../watcher/standing-session.ts';
 import { createWatcherTasks } from '../../../watcher/tasks.ts';
-import { aView, primary, standby } from '../roles/pretend-view.ts';
+import { aView, primary, standby } from '../operate/roles/pretend-view.ts';
 
 const root = join(import.meta.dirname, '../../..');
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');

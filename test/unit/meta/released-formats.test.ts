@@ -3,7 +3,7 @@
 import { describe, expect, it } from '@jest/globals';
 import * as protocol from '../../../sites/lease/protocol.ts';
 import { deriveVoterKey } from '../../../sites/lease/voter-keys.ts';
-import { parseWalSettings } from '../../../wal/settings.ts';
+import { parseWalSettings } from '../../../backup/wal/settings.ts';
 
 const released = {
   greeting: 'cfha-pair 2 abababababababababababababababab\n',

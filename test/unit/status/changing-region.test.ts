@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals';
 import type { StatusFacts } from '../../../status/facts/facts.ts';
 import type { ChangePhase } from '../../../status/judge/cluster/ongoing-change.ts';
 import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
-import { aNodeView, primary, standby } from '../roles/pretend-view.ts';
+import { aNodeView, primary, standby } from '../operate/roles/pretend-view.ts';
 import { fencing, status } from './pretend-status.ts';
 
 describe('a change that is under way', () => {

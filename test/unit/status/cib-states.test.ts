@@ -6,7 +6,7 @@ import { isTemporaryConstraint } from '../../../status/judge/configuration/const
 import { judgeInspection } from '../../../status/judge/inspection-judgement.ts';
 import { services } from '../../../status/present/check/services.ts';
 import { buildRegionState } from '../../../status/report/region-state.ts';
-import { diagnoseRegion } from '../../../diagnose/diagnosis.ts';
+import { diagnoseRegion } from '../../../verify/diagnose/diagnosis.ts';
 import { facts, recorded } from '../verify/pretend-nodes.ts';
 
 const add = (name: string, value: string): string => `$&<nvpair id="added" name="${name}" value="${value}"/>`;

@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals';
 import { diagnoseDisconnectedStandby } from '../../../status/judge/nodes/disconnected-standby.ts';
 import { formatRemedy } from '../../../status/report/wording.ts';
-import { aRegion, aView, standby } from '../roles/pretend-view.ts';
+import { aRegion, aView, standby } from '../operate/roles/pretend-view.ts';
 
 const reach = (silent: object) => ({ reach: { value: { port: 5432, silent } } });
 

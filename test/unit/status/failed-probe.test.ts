@@ -1,8 +1,8 @@
 import { expect, it } from '@jest/globals';
 import { findNode } from '../../../lib/pacemaker/cib/region-view.ts';
-import { clearRecordedFailures } from '../../../roles/cleanup.ts';
+import { clearRecordedFailures } from '../../../operate/roles/cleanup.ts';
 import { judgeRegion } from '../../../status/report/region-status.ts';
-import { readView } from '../roles/confirm-off/region.ts';
+import { readView } from '../operate/roles/confirm-off/region.ts';
 
 const reason = '[SOFTWARE_MISSING] pgctl: /usr/bin/pg_ctl is not an executable file';
 

@@ -6,7 +6,7 @@ import { timeOfDayMs } from '../../../lib/host/clock.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
 import type { Exec } from '../../../lib/host/processes/exec.ts';
 import { localExec } from '../../../lib/host/processes/spawn.ts';
-import { serveUnitName } from '../../../serve/systemd-unit.ts';
+import { serveUnitName } from '../../../status/serve/systemd-unit.ts';
 import { queryClock } from '../../../verify/static/clock.ts';
 import { parseCib } from '../../../lib/pacemaker/cib/sections.ts';
 import { readClusterSoftware } from '../../../status/collect/inspection/cluster-software.ts';

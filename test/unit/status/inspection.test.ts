@@ -11,7 +11,7 @@ import { deriveRegion } from '../../../status/judge/region.ts';
 import { findServerWarnings } from '../../../status/judge/servers/warnings.ts';
 import { hasFailed, listFindings } from '../../../status/judge/severity.ts';
 import { describeRemedy, formatVerdicts } from '../../../verify/report/static-text.ts';
-import { primaryState, standbyState } from '../serve/states.ts';
+import { primaryState, standbyState } from './serve/states.ts';
 import { inCib } from '../verify/broken-cibs.ts';
 import { aNode, aServer, facts, findCode, measure, recorded, someFiles, type Topics } from '../verify/pretend-nodes.ts';
 

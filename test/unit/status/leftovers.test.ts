@@ -1,11 +1,11 @@
 import { describe, expect, it } from '@jest/globals';
 import { findNode, type NodeView, type View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { cleanupArgv } from '../../../lib/pacemaker/clone-resource.ts';
-import { clearRecordedFailures } from '../../../roles/cleanup.ts';
+import { clearRecordedFailures } from '../../../operate/roles/cleanup.ts';
 import { listAnswers } from '../../../status/present/status-text.ts';
 import { buildRegionState } from '../../../status/report/region-state.ts';
-import { readView } from '../roles/confirm-off/region.ts';
-import { aView, play, primary, standby } from '../roles/pretend-view.ts';
+import { readView } from '../operate/roles/confirm-off/region.ts';
+import { aView, play, primary, standby } from '../operate/roles/pretend-view.ts';
 
 const lastStart = /<lrm_rsc_op id="postgresql_last_0" operation_key="postgresql_start_0".*?op-digest="(\w+)"\/>/;
 const addAttribute = (cib: string, name: string, value: string): string =>

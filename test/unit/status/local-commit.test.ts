@@ -1,8 +1,8 @@
 import { expect, it } from '@jest/globals';
 import type { StatusFacts } from '../../../status/facts/facts.ts';
 import { judgeRegion } from '../../../status/report/region-status.ts';
-import { aView, primary, standby } from '../roles/pretend-view.ts';
-import { primaryState } from '../serve/states.ts';
+import { aView, primary, standby } from '../operate/roles/pretend-view.ts';
+import { primaryState } from './serve/states.ts';
 
 const open = { reach: { value: { port: 5432, silent: {} } } };
 const closed = { reach: { value: { port: 5432, silent: { db1: 'ETIMEDOUT' } } } };

@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals';
 import { findOngoingChange } from '../../../status/judge/cluster/ongoing-change.ts';
 import { judgeRegion } from '../../../status/report/region-status.ts';
-import { aView, primary, standby } from '../roles/pretend-view.ts';
+import { aView, primary, standby } from '../operate/roles/pretend-view.ts';
 
 it('awaits the reboot of a fenced node only until that node has been back', () => {
   const fencing = [

@@ -1,7 +1,7 @@
 // One state goes through every output, and each must show the same figures.
 import { describe, expect, it } from '@jest/globals';
-import { formatMetrics } from '../../../serve/metrics/text.ts';
-import { buildNodeStatusBody } from '../../../serve/node-status.ts';
+import { formatMetrics } from '../../../status/serve/metrics/text.ts';
+import { buildNodeStatusBody } from '../../../status/serve/node-status.ts';
 import type { HealthState } from '../../../lib/postgres/server/health-state.ts';
 import { services } from '../../../status/present/check/services.ts';
 import { combineStatus, nodeStatusSchema } from '../../../status/present/remote/endpoint-status.ts';
@@ -12,8 +12,8 @@ import { buildRegionState } from '../../../status/report/region-state.ts';
 import { formatNodeTable } from '../../../status/present/node-table.ts';
 import { formatStatus } from '../../../status/present/status-text.ts';
 import { formatScreen } from '../../../status/present/watch/screen.ts';
-import { findingWith, primaryState, standbyState } from '../serve/states.ts';
-import { aNodeView, aView, primary, standby } from '../roles/pretend-view.ts';
+import { findingWith, primaryState, standbyState } from './serve/states.ts';
+import { aNodeView, aView, primary, standby } from '../operate/roles/pretend-view.ts';
 
 /** db2 lacks 48 bytes on its disk, and has not replayed 2048. */
 const local = {

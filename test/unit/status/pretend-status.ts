@@ -3,7 +3,7 @@ import type { StatusFacts } from '../../../status/facts/facts.ts';
 import { judgeRegion } from '../../../status/report/region-status.ts';
 import type { FenceEvent } from '../../../lib/pacemaker/fencing/history.ts';
 import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
-import { aNodeView, aView } from '../roles/pretend-view.ts';
+import { aNodeView, aView } from '../operate/roles/pretend-view.ts';
 import { formatStatus } from '../../../status/present/status-text.ts';
 import { combineStepTimes } from '../../../status/facts/topics/steps.ts';
 import { buildRegionState } from '../../../status/report/region-state.ts';

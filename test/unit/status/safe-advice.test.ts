@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals';
 import { reportOnRegion } from '../../../status/report/region-status.ts';
-import { aNodeView, aRegion, aView, standby } from '../roles/pretend-view.ts';
+import { aNodeView, aRegion, aView, standby } from '../operate/roles/pretend-view.ts';
 
 it.each([
   [{ failures: 1 }, 'cfha cleanup db1'],

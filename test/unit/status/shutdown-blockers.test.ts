@@ -1,6 +1,6 @@
 // What delays a shutdown of the primary, for which a switchover is refused.
 import { describe, expect, it } from '@jest/globals';
-import { parseShutdownBlockers, listKnownReceivers } from '../../../roles/switchover/shutdown-blockers.ts';
+import { parseShutdownBlockers, listKnownReceivers } from '../../../operate/roles/switchover/shutdown-blockers.ts';
 import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
 
 const row = { in_recovery: false, waiting: 0, command: 'PASSWORD=secret push', silent: '[]' };

@@ -1,9 +1,9 @@
 import { describe, expect, it } from '@jest/globals';
 import { parseExitReason } from '../../../status/facts/exit-reason.ts';
 import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
-import { aNodeView, aView, primary, standby } from '../roles/pretend-view.ts';
+import { aNodeView, aView, primary, standby } from '../operate/roles/pretend-view.ts';
 import { buildRegionState } from '../../../status/report/region-state.ts';
-import { primaryState, slot, standbyState } from '../serve/states.ts';
+import { primaryState, slot, standbyState } from './serve/states.ts';
 import { asked, failed, fencing, status, stopped } from './pretend-status.ts';
 
 const out = (name: string) => aNodeView(name, { attributes: { 'pg-data-status': 'DISCONNECT' } });

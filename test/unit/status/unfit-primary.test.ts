@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals';
 import { findUnfitPrimary } from '../../../status/judge/servers/fitness.ts';
-import { aRegion, aView } from '../roles/pretend-view.ts';
+import { aRegion, aView } from '../operate/roles/pretend-view.ts';
 
 const citext = { code: 'SOFTWARE_MISSING', says: 'the library citext is missing', todo: 'install it', relative: true };
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { formatDecisionFacts } from '../../../explain/decision-facts.ts';
+import { formatDecisionFacts } from '../../../status/explain/decision-facts.ts';
 import { callOf, snapshotOf, tellAgentStory } from '../../tools/stories/agent-story.ts';
 import { readFacts, readStory, retell, storyNames } from '../../tools/stories/story.ts';
 import { aCall, aSnapshotOfEachState } from '../agent/pretend-region.ts';

@@ -6,7 +6,7 @@ import type { RegionDrill, RegionBaseline } from '../../../verify/region/drill.t
 import { judgeDrill, type GapAndLossLimits, type DrillMeasurements } from '../../../verify/drills/result.ts';
 import { isPrimaryInAnyCib, findRegionProblems } from '../../../verify/region/observation.ts';
 import { joinUndoScripts } from '../../../verify/drills/undo.ts';
-import { aView, primary, standby } from '../roles/pretend-view.ts';
+import { aView, primary, standby } from '../operate/roles/pretend-view.ts';
 import { playScript } from './step-script.ts';
 import { aBaseline } from './pretend-nodes.ts';
 

@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import type { RegionObservation, RegionStep } from '../../../verify/region/drill.ts';
 import { regionDrills } from '../../../verify/region/drills/order.ts';
 import { buildWriteWaitStep } from '../../../verify/region/drills/steps.ts';
-import { aView, primary, standby } from '../roles/pretend-view.ts';
+import { aView, primary, standby } from '../operate/roles/pretend-view.ts';
 import { aBaseline } from './pretend-nodes.ts';
 
 const baseline = aBaseline();

@@ -3,7 +3,7 @@ import type { Exec } from '../../../lib/host/processes/exec.ts';
 import type { NodeView } from '../../../lib/pacemaker/cib/region-view.ts';
 import { backupTimerInstallAttribute } from '../../../meta/job-results.ts';
 import { createBackupStarter } from '../../../watcher/act/backup-start.ts';
-import { aView, primary, standby } from '../roles/pretend-view.ts';
+import { aView, primary, standby } from '../operate/roles/pretend-view.ts';
 
 const third = standby('db3', { attributes: { [backupTimerInstallAttribute]: '1' } });
 const lost = standby('db1', { online: false, role: undefined });

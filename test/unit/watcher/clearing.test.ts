@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals';
 import type { NodeView, View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { findClearingStep } from '../../../watcher/act/clearing-rules.ts';
-import { aView, primary, standby } from '../roles/pretend-view.ts';
+import { aView, primary, standby } from '../operate/roles/pretend-view.ts';
 
 const failedAt = 1_800_000_000;
 const meta = { 'migration-threshold': '1', 'failure-timeout': '60s' };

@@ -1,10 +1,10 @@
 import { expect, it } from '@jest/globals';
 import type { RecordItem } from '../../../lib/changes/entry.ts';
 import type { OwnCopy } from '../../../lib/changes/own-copy.ts';
-import { listRecordedLines } from '../../../history/node-records.ts';
+import { listRecordedLines } from '../../../status/history/node-records.ts';
 import { createExcerptTask } from '../../../watcher/act/record/excerpts.ts';
 import type { MeasureContext } from '../../../watcher/measurer.ts';
-import { aView, primary, standby } from '../roles/pretend-view.ts';
+import { aView, primary, standby } from '../operate/roles/pretend-view.ts';
 
 it('each line enters the record once: after the start, and after the first and the last change of an event', async () => {
   const items: RecordItem[] = [];

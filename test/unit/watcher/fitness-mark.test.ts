@@ -3,7 +3,7 @@ import type { Exec } from '../../../lib/host/processes/exec.ts';
 import { parseCib } from '../../../lib/pacemaker/cib/sections.ts';
 import { encodeEntries } from '../../../status/collect/measurements.ts';
 import { fitnessMarker } from '../../../watcher/act/fitness-mark.ts';
-import { aView, primary, standby } from '../roles/pretend-view.ts';
+import { aView, primary, standby } from '../operate/roles/pretend-view.ts';
 
 const admitting = (rules: readonly unknown[]) =>
   encodeEntries({ server: { value: { defects: [], sorting: {}, rules, own: [], unloaded: false, pending: [] } } });

@@ -1,9 +1,9 @@
 import { expect, it } from '@jest/globals';
 import type { NodeView, View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { listUndoArgvs, recordMarkArgv } from '../../../lib/pacemaker/marks.ts';
-import { promoteWithoutPrimary } from '../../../roles/failover.ts';
+import { promoteWithoutPrimary } from '../../../operate/roles/failover.ts';
 import { listAbandonedMarks } from '../../../watcher/act/leftovers/marks-task.ts';
-import { aView, primary, standby } from '../roles/pretend-view.ts';
+import { aView, primary, standby } from '../operate/roles/pretend-view.ts';
 
 const mark = { kind: 'cfha-standby', nodes: ['db1'], on: 'db2', owner: '7:99' } as const;
 

@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals';
 import { findUnguardedAddresses } from '../../../status/judge/nodes/address-protection.ts';
 import { createProgramTest } from '../../../watcher/act/address/devices.ts';
 import type { MeasureContext } from '../../../watcher/measurer.ts';
-import { aRegion, aView } from '../roles/pretend-view.ts';
+import { aRegion, aView } from '../operate/roles/pretend-view.ts';
 
 it('tries ip each minute while that fails, and never after a success', async () => {
   let [nowMs, calls, code] = [0, 0, 203];

@@ -15,7 +15,7 @@ import {
   waitForEnd,
   type PretendServer,
 } from '../lib/postgres/server/pretend-processes.ts';
-import { aView, primary, standby } from '../roles/pretend-view.ts';
+import { aView, primary, standby } from '../operate/roles/pretend-view.ts';
 
 /** Kills the postmaster of the standby db2 under the eyes of a watcher, whose end is `ended`. */
 async function crashWatched(server: PretendServer, maintenance: boolean): Promise<{ ended: Promise<string> }> {

@@ -7,7 +7,7 @@ import { encodeEntries } from '../../../status/collect/measurements.ts';
 import { findMaxAgeSeconds } from '../../../status/facts/topic.ts';
 import { createAttention } from '../../../watcher/attention.ts';
 import { startMeasuring, type MeasureContext } from '../../../watcher/measurer.ts';
-import { aView, primary, standby } from '../roles/pretend-view.ts';
+import { aView, primary, standby } from '../operate/roles/pretend-view.ts';
 
 describe('a topic that rests', () => {
   function start(measure: () => Promise<unknown>, restMs = 60_000) {

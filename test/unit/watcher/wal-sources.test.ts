@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals';
 import type { Measurements } from '../../../status/facts/topic.ts';
 import { judgePossibleLoss } from '../../../status/judge/loss.ts';
 import { judgeSources } from '../../../watcher/act/unsent-wal/sources.ts';
-import { aRegion, aView, primary, standby } from '../roles/pretend-view.ts';
+import { aRegion, aView, primary, standby } from '../operate/roles/pretend-view.ts';
 
 it('a node is a source from its first answer until it has failed for 30 s, and stays one while it is offline', () => {
   let state = judgeSources({ sources: [], failures: new Map() }, new Map([['db1', 'refused']]), 0);

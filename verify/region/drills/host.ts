@@ -2,7 +2,7 @@
 // That looks the same to the other nodes, and also shows that the old primary ends before the new one begins.
 import { formatCommandLine, quoted } from '../../../lib/host/processes/shell.ts';
 import { getOwn } from '../../../lib/own-property.ts';
-import { resolveNames } from '../../../node/facts/network.ts';
+import { resolveNames } from '../../../lib/node/facts/network.ts';
 import { listFenceDevices } from '../../../status/facts/cib-queries.ts';
 import { endProgram, type StepProgram } from '../../drills/drill.ts';
 import type { RegionBaseline, RegionDrill, RegionStep } from '../drill.ts';

@@ -8,7 +8,7 @@ import {
   loggedDataMessage,
   losslessMessage,
   targetConstraintId,
-} from '../../../roles/switchover/steps.ts';
+} from '../../../operate/roles/switchover/steps.ts';
 import { buildAbsenceProof } from '../../drills/repairs.ts';
 import type { RegionDrill, RegionBaseline, RegionStep } from '../drill.ts';
 import { archiveSegment, restoreSegment } from './archive.ts';

@@ -7,7 +7,7 @@ import { findNode } from '../../../lib/pacemaker/cib/region-view.ts';
 import { queryNodesArgv } from '../../../lib/pacemaker/cib/state.ts';
 import type { Actor } from '../../actor.ts';
 import type { MeasureContext } from '../../measurer.ts';
-import { runProgram, writeAttribute } from '../../../roles/change/programs.ts';
+import { runProgram, writeAttribute } from '../../../operate/roles/change/programs.ts';
 import type { WatcherContext } from '../../region.ts';
 import { findOtherHolder, findSettledHolder, listRegionAddresses } from './addresses.ts';
 import {

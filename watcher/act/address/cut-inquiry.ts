@@ -9,7 +9,7 @@ import { findPrimaryNode, type NodeView } from '../../../lib/pacemaker/cib/regio
 import { publishPrivatelyArgv, readPrivateAttribute } from '../../../lib/pacemaker/private-attributes.ts';
 import { readAgentParameters } from '../../../status/facts/agent-parameters.ts';
 import type { MeasureContext } from '../../measurer.ts';
-import { runProgram, writeAttribute } from '../../../roles/change/programs.ts';
+import { runProgram, writeAttribute } from '../../../operate/roles/change/programs.ts';
 import type { WatcherContext } from '../../region.ts';
 import { sights, type Sight, type Testimony } from './cut-rules.ts';
 import { findDevice } from './devices.ts';

@@ -13,7 +13,7 @@ import { findPostmaster } from '../../../lib/postgres/server/shutdown.ts';
 import { findLocalTarget, queryRows } from '../../../status/collect/server/service-access.ts';
 import { readAgentParameters } from '../../../status/facts/agent-parameters.ts';
 import type { MeasureContext } from '../../measurer.ts';
-import { writeAttribute } from '../../../roles/change/programs.ts';
+import { writeAttribute } from '../../../operate/roles/change/programs.ts';
 import type { Row } from '../../../lib/postgres/client/session.ts';
 import type { Replication } from './cut-rules.ts';
 import { listCurrentStandbys } from '../../../status/judge/cluster/storage-rules.ts';

@@ -7,7 +7,7 @@ import { findNode } from '../../../lib/pacemaker/cib/region-view.ts';
 import { parseCorosyncConf } from '../../../lib/pacemaker/corosync/conf.ts';
 import type { Actor } from '../../actor.ts';
 import type { MeasureContext } from '../../measurer.ts';
-import { runProgram } from '../../../roles/change/programs.ts';
+import { runProgram } from '../../../operate/roles/change/programs.ts';
 import type { WatcherContext } from '../../region.ts';
 import { isTurnedOff } from '../../../meta/automatic/turn-off.ts';
 import { findMainAddress, findOtherHolder, isAddressManaged, listRegionAddresses } from './addresses.ts';

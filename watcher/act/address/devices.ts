@@ -15,7 +15,7 @@ import { listDevicesWith } from '../../../lib/host/network/own-addresses.ts';
 import { OperationalError, type Argv, type Exec } from '../../../lib/host/processes/exec.ts';
 import { parseJson } from '../../../lib/json.ts';
 import { watcherName } from '../../../meta/watcher.ts';
-import { runProgram } from '../../../roles/change/programs.ts';
+import { runProgram } from '../../../operate/roles/change/programs.ts';
 import { transientUnitArgv } from '../../../lib/host/processes/systemd.ts';
 import { networkProgramsTopic } from '../../../status/facts/topics/network.ts';
 import type { Actor } from '../../actor.ts';

@@ -1,5 +1,5 @@
 // Examines lost nodes one at a time, and spares the account on a fence device whose logins fail.
-import type { PowerAnswer } from '../../../roles/confirm-off/power-query.ts';
+import type { PowerAnswer } from '../../../operate/roles/confirm-off/power-query.ts';
 
 /** Frequent logins with a wrong password would lock the account. */
 const refusedPauseMs = 600_000;

@@ -15,7 +15,7 @@ import { listPowerQueries, type PowerQuery, listNodePlugs, usesDisk } from '../.
 import { readFenceSetup } from '../../../lib/pacemaker/fencing/setup.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import { watcherDirectory, watcherName } from '../../../meta/watcher.ts';
-import { queryPower, type PowerAnswer } from '../../../roles/confirm-off/power-query.ts';
+import { queryPower, type PowerAnswer } from '../../../operate/roles/confirm-off/power-query.ts';
 import { fenceIfSurvived } from './survivor.ts';
 import { endSuspension, hidesSuspension } from './suspended-machine.ts';
 import { createLossQueue } from './loss-queue.ts';

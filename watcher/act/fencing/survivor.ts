@@ -6,7 +6,7 @@ import { findNode, type NodeView } from '../../../lib/pacemaker/cib/region-view.
 import { fenceHistoryArgv, parseFenceHistory, type FenceEvent } from '../../../lib/pacemaker/fencing/history.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import type { WatcherContext } from '../../region.ts';
-import { listNodeAddresses, readPostgresPort } from '../../../roles/confirm-off/signs-of-life.ts';
+import { listNodeAddresses, readPostgresPort } from '../../../operate/roles/confirm-off/signs-of-life.ts';
 
 /**
  * Marks the second fencing in Pacemaker's history. No third follows, because the device may be switching another

@@ -4,7 +4,7 @@ import { readText } from '../../../lib/host/files/disk.ts';
 import type { Argv, Exec } from '../../../lib/host/processes/exec.ts';
 import type { Device, PowerQuery } from '../../../lib/pacemaker/fencing/device.ts';
 import { locateAgent } from '../../../status/collect/fencing/device-files.ts';
-import { queryPower, type PowerAnswer, type QueryOptions } from '../../../roles/confirm-off/power-query.ts';
+import { queryPower, type PowerAnswer, type QueryOptions } from '../../../operate/roles/confirm-off/power-query.ts';
 
 export const hidesSuspension = ({ agent }: Device): boolean => /^stonith:fence_vmware_(soap|rest)$/.test(agent);
 

@@ -10,7 +10,7 @@ import { forgetMarkArgv, listRecordedMarks, listUndoArgvs, type RecordedMark } f
 import { callEachPoolerDatabase, resumeDatabase } from '../../../lib/postgres/client/pooler-databases.ts';
 import { readPoolers } from '../../../lib/postgres/client/pooler.ts';
 import { nameProcess } from '../../../lib/pacemaker/own-marks.ts';
-import { runProgram, isUnitWorking } from '../../../roles/change/programs.ts';
+import { runProgram, isUnitWorking } from '../../../operate/roles/change/programs.ts';
 import type { Actor } from '../../actor.ts';
 import type { MeasureContext } from '../../measurer.ts';
 import type { WatcherContext } from '../../region.ts';

@@ -18,7 +18,7 @@ import type { MeasureContext } from '../../measurer.ts';
 import { readTopic } from '../../../status/facts/topic.ts';
 import { findLocalTarget, queryRows } from '../../../status/collect/server/service-access.ts';
 import type { WatcherContext } from '../../region.ts';
-import { writeAttribute } from '../../../roles/change/programs.ts';
+import { writeAttribute } from '../../../operate/roles/change/programs.ts';
 import { addLagSample, emptyLagMemory, type LagSample, chooseReadersNode, isChosen } from './readers-rules.ts';
 
 const statements = [

@@ -10,7 +10,7 @@ import { readLastFailure } from '../../../lib/pacemaker/last-failure.ts';
 import type { Preference } from '../../../lib/pacemaker/placement/preference.ts';
 import { formatWindow, isWindowOpen } from '../../../lib/units/time-window.ts';
 import { readTopic, type Measurements } from '../../../status/facts/topic.ts';
-import { findPendingSwitchover } from '../../../roles/switchover/schedule.ts';
+import { findPendingSwitchover } from '../../../operate/roles/switchover/schedule.ts';
 import { countReturns, maxReturns, workTopic } from '../../../status/facts/topics/placement.ts';
 
 export type ReturnFacts = {

@@ -12,7 +12,7 @@ import { readMeasurements } from '../../../status/collect/measurements.ts';
 import { countReturns, returnCountAttribute, returnTopic } from '../../../status/facts/topics/placement.ts';
 import type { Actor } from '../../actor.ts';
 import type { MeasureContext } from '../../measurer.ts';
-import { isUnitWorking, runProgram, writeAttribute } from '../../../roles/change/programs.ts';
+import { isUnitWorking, runProgram, writeAttribute } from '../../../operate/roles/change/programs.ts';
 import { addReturnLook, findReasonToWait, type ReturnMemory } from './return-rules.ts';
 import { transientUnitArgv } from '../../../lib/host/processes/systemd.ts';
 

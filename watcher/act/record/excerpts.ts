@@ -7,8 +7,8 @@ import { monotonicMs, timeOfDayMs } from '../../../lib/host/clock.ts';
 import { getAttribute, type View } from '../../../lib/pacemaker/cib/region-view.ts';
 import type { ClusterLogLine } from '../../../lib/pacemaker/cluster-log.ts';
 import { unitMs } from '../../../lib/units/duration.ts';
-import { listRecordedLines } from '../../../history/node-records.ts';
-import { readOwnExcerpt } from '../../../history/recorder/saved-history.ts';
+import { listRecordedLines } from '../../../status/history/node-records.ts';
+import { readOwnExcerpt } from '../../../status/history/recorder/saved-history.ts';
 import type { Actor } from '../../actor.ts';
 import type { MeasureContext } from '../../measurer.ts';
 

@@ -14,7 +14,7 @@ import type { WalOwner } from '../../../lib/postgres/wal/unsent/folder.ts';
 import { readWalFrom } from '../../../lib/postgres/wal/unsent/source.ts';
 import { attributes } from '../../../meta/attributes.ts';
 import { parseWalSources, unsentWalPort } from '../../../meta/wal/unsent.ts';
-import { writeAttribute } from '../../../roles/change/programs.ts';
+import { writeAttribute } from '../../../operate/roles/change/programs.ts';
 import { readAgentParameters } from '../../../status/facts/agent-parameters.ts';
 import { walSourcesTopic, type WalSources } from '../../../status/facts/topics/wal-sources.ts';
 import type { Actor } from '../../actor.ts';

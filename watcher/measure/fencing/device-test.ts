@@ -11,7 +11,7 @@ import { defaultLogPath, readLogTail } from '../../../lib/pacemaker/failure-log.
 import { estimateOffSeconds } from '../../../lib/pacemaker/fencing/power/logged-times.ts';
 import type { MeasureContext, Measurer } from '../../measurer.ts';
 import { locateAgent, revealSecrets } from '../../../status/collect/fencing/device-files.ts';
-import { queryPower } from '../../../roles/confirm-off/power-query.ts';
+import { queryPower } from '../../../operate/roles/confirm-off/power-query.ts';
 import { findTestDirectory, readAskedMs, saveFenceTestResult } from '../../../status/collect/fencing/test-files.ts';
 import { addToTally, calculateMaxAgeMs, graceMs, isCurrent, isTestDue, type LastTest } from './test-schedule.ts';
 import { deviceTestsTopic, type DeviceTest, type DeviceTests } from '../../../status/facts/topics/fencing.ts';

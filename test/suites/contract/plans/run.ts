@@ -7,7 +7,7 @@ import {
   buildBackupsPath,
   formatBackupDescription,
   readBackupCatalog,
-} from '../../../../wal/archive-contents/backups.ts';
+} from '../../../../backup/wal/archive-contents/backups.ts';
 import { recordedRegion } from '../../../harness/region/kinds/recorded.ts';
 import { archiveAll, makeWorld, startPrimary, stopWorld, take, type World } from '../../../harness/backup/servers.ts';
 import { bloatSql } from '../../../harness/postgres/bloat.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readTlsIdentity } from '../../../../serve/tls-files.ts';
+import { readTlsIdentity } from '../../../../status/serve/tls-files.ts';
 import { readFleetFile } from '../../../../status/present/remote/fleet.ts';
 import { must, type Server } from '../../../harness/bootstrap/server.ts';
 import type { Case } from '../../../harness/suite/case.ts';

@@ -8,7 +8,7 @@ import { localExec } from '../../../../lib/host/processes/spawn.ts';
 import { formatCommandLine } from '../../../../lib/host/processes/shell.ts';
 import { parseCibConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
 import type { CibFacts } from '../../../../status/facts/cib-facts.ts';
-import { collectNodeFiles } from '../../../../report/node-files.ts';
+import { collectNodeFiles } from '../../../../verify/support-report/node-files.ts';
 import { expectEqual } from '../../../harness/bootstrap/goals.ts';
 import { asSuperuser, contextOf, create, must, type Server } from '../../../harness/bootstrap/server.ts';
 import { inRelease } from '../../../harness/platforms/in-release.ts';

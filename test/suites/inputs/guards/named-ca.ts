@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { localExec } from '../../../../lib/host/processes/spawn.ts';
 import { formatErrorMessage } from '../../../../lib/host/system-error.ts';
-import { sendEvent } from '../../../../history/recorder/outbox.ts';
+import { sendEvent } from '../../../../status/history/recorder/outbox.ts';
 import { expectEqual } from '../../../harness/bootstrap/goals.ts';
 import { must, type Server } from '../../../harness/bootstrap/server.ts';
 import type { Case } from '../../../harness/suite/case.ts';

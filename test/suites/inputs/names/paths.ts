@@ -10,7 +10,7 @@ import type { Exec } from '../../../../lib/host/processes/exec.ts';
 import { localExec } from '../../../../lib/host/processes/spawn.ts';
 import { expandRestoreCommand } from '../../../../lib/postgres/wal/restore-command.ts';
 import { archiveScripts } from '../../../../lib/postgres/wal/unarchived.ts';
-import { fileSystemCall } from '../../../../node/facts/file-system.ts';
+import { fileSystemCall } from '../../../../lib/node/facts/file-system.ts';
 import { buildRestoreCommand } from '../../../../sites/commands/standby-files.ts';
 import { awkwardName } from '../../../harness/bootstrap/awkward-paths.ts';
 import { expectEqual } from '../../../harness/bootstrap/goals.ts';

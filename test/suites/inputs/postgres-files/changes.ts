@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { appendFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { buildRegionContext, type RegionContext } from '../../../../bootstrap/context.ts';
 import { buildSettingsEdit } from '../../../../bootstrap/server/data-directory.ts';
-import { includeSettingsCall } from '../../../../node/data/settings-files.ts';
+import { includeSettingsCall } from '../../../../lib/node/data/settings-files.ts';
 import { buildAccessWrittenGoal } from '../../../../bootstrap/server/access-goal.ts';
 import { buildSettingsWrittenGoal } from '../../../../bootstrap/server/goals.ts';
 import {

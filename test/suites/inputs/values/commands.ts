@@ -11,7 +11,7 @@ import { canConnect } from '../../../../lib/host/network/port-probe.ts';
 import { localExec } from '../../../../lib/host/processes/spawn.ts';
 import { limits } from '../../../../lib/limits.ts';
 import { createEndpointRegion } from '../../../../status/present/remote/fleet.ts';
-import { formatTar } from '../../../../report/tar.ts';
+import { formatTar } from '../../../../verify/support-report/tar.ts';
 import type { Server } from '../../../harness/bootstrap/server.ts';
 import { root as checkout } from '../../../harness/checkout.ts';
 import type { Case } from '../../../harness/suite/case.ts';

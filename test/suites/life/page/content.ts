@@ -1,7 +1,7 @@
 // What the page shows, on wide and narrow screens.
 import assert from 'node:assert/strict';
 import type { Page } from 'playwright-core';
-import { aNodeView, primary, standby } from '../../../unit/roles/pretend-view.ts';
+import { aNodeView, primary, standby } from '../../../unit/operate/roles/pretend-view.ts';
 import {
   desktop,
   expectTidy,

@@ -4,16 +4,16 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { NodeView, View } from '../../../../lib/pacemaker/cib/region-view.ts';
 import { formatJobResult } from '../../../../meta/job-results.ts';
-import { findHistoryEntries } from '../../../../history/entries.ts';
-import { parseNodeRecords } from '../../../../history/node-records.ts';
-import { splitRecording } from '../../../unit/history/recording.ts';
-import { buildEntryJson } from '../../../../history/report.ts';
-import { parseLoggedEvents } from '../../../../history/signs.ts';
+import { findHistoryEntries } from '../../../../status/history/entries.ts';
+import { parseNodeRecords } from '../../../../status/history/node-records.ts';
+import { splitRecording } from '../../../unit/status/history/recording.ts';
+import { buildEntryJson } from '../../../../status/history/report.ts';
+import { parseLoggedEvents } from '../../../../status/history/signs.ts';
 import { buildRegionRecord } from '../../../../status/present/region-record.ts';
 import { buildRegionState } from '../../../../status/report/region-state.ts';
 import { root } from '../../../harness/checkout.ts';
-import { primaryState } from '../../../unit/serve/states.ts';
-import { aView, primary, standby } from '../../../unit/roles/pretend-view.ts';
+import { primaryState } from '../../../unit/status/serve/states.ts';
+import { aView, primary, standby } from '../../../unit/operate/roles/pretend-view.ts';
 
 export function jobResult(hoursAgo: number, problem?: string): string {
   const at = Math.floor(Date.now() / 1000) - hoursAgo * 3600;

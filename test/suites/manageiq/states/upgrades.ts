@@ -2,9 +2,9 @@
 import { spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describeLogicalReplicationLosses, markFeedsIncomplete } from '../../../../update/feeds/positions.ts';
-import { locateNextData } from '../../../../update/replacement.ts';
-import { upgradeData } from '../../../../update/upgrade-data.ts';
+import { describeLogicalReplicationLosses, markFeedsIncomplete } from '../../../../operate/update/feeds/positions.ts';
+import { locateNextData } from '../../../../operate/update/replacement.ts';
+import { upgradeData } from '../../../../operate/update/upgrade-data.ts';
 import { ourAgent } from '../../../harness/agent/programs.ts';
 import { editFeedFile, mustFeed } from '../../../harness/feed/command.ts';
 import { addressOf, createRole, startServer, type World } from '../../../harness/feed/servers.ts';

@@ -10,7 +10,7 @@ import { listPowerQueries } from '../../../../lib/pacemaker/fencing/device.ts';
 import { parseFenceMetadata } from '../../../../lib/pacemaker/fencing/metadata.ts';
 import type { PlacedDevice } from '../../../../lib/pacemaker/fencing/setup.ts';
 import { slowAgents } from '../../../../lib/pacemaker/fencing/timeout.ts';
-import { queryPower } from '../../../../roles/confirm-off/power-query.ts';
+import { queryPower } from '../../../../operate/roles/confirm-off/power-query.ts';
 import { endSuspensionArgv } from '../../../../watcher/act/fencing/suspended-machine.ts';
 import { inEachRelease, type Release } from '../../../harness/platforms/in-release.ts';
 import type { Machine, Power } from '../../../harness/testbed/vcenter/inventory.ts';

@@ -6,7 +6,7 @@ import {
   findWatchdogDifferences,
   findWatchdogRemains,
 } from '../../../../bootstrap/cluster/cib/watchdog-differences.ts';
-import { deriveFencingKeys } from '../../../../init/running-fencing.ts';
+import { deriveFencingKeys } from '../../../../bootstrap/init/running-fencing.ts';
 import { formatCommandLine } from '../../../../lib/host/processes/shell.ts';
 import { parseCibConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
 import { parseCorosyncConf } from '../../../../lib/pacemaker/corosync/conf.ts';

@@ -5,7 +5,7 @@ import { existsSync, readdirSync, realpathSync, renameSync, rmSync, writeFileSyn
 import { join } from 'node:path';
 import { callWith } from '../../../../lib/host/node-calls/call.ts';
 import { localExec } from '../../../../lib/host/processes/spawn.ts';
-import { discardFirstCloneCall, firstCloneCall, walLinkCall } from '../../../../node/data/first-clone.ts';
+import { discardFirstCloneCall, firstCloneCall, walLinkCall } from '../../../../lib/node/data/first-clone.ts';
 import {
   addServer,
   asPostgres,

@@ -47,7 +47,7 @@ export const cases: readonly TestbedCase[] = [
         30,
       );
       await region.sh(primary, 'systemctl kill -s STOP frozen');
-      // As roles/switchover/shutdown-blockers.ts tells one that has stopped.
+      // As operate/roles/switchover/shutdown-blockers.ts tells one that has stopped.
       const sql = `select clock_timestamp() - reply_time > interval '13 s' and write_lsn is distinct from sent_lsn ${receiver}`;
       return switchedOver(region, primary, { sql, because: /frozen/ });
     },

@@ -1,5 +1,5 @@
 // Units that start PostgreSQL beside the cluster, under whatever name.
-import { findUnitStarters, selectStartersForData } from '../../../../node/facts/starters.ts';
+import { findUnitStarters, selectStartersForData } from '../../../../lib/node/facts/starters.ts';
 import { expect } from '../../../harness/waiting.ts';
 import { aNode, facts, findCode } from '../../../unit/verify/pretend-nodes.ts';
 import type { FunctionCase } from '../case.ts';

@@ -3,7 +3,7 @@ import {
   listAutomaticInstallations,
   listAutomaticRestarts,
   type AutomaticUpdates,
-} from '../../../../node/facts/automatic-updates.ts';
+} from '../../../../lib/node/facts/automatic-updates.ts';
 import { offered } from '../../../harness/region/kinds/bare-servers.ts';
 import { verify } from '../../../harness/region/verify.ts';
 import { expect } from '../../../harness/waiting.ts';

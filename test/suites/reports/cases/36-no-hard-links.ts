@@ -1,10 +1,10 @@
 // An archive on a file system that makes no hard links: nothing is archived in a way that could overwrite another file.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { archiveFile } from '../../../../wal/archive.ts';
-import { nodeFileSystem } from '../../../../wal/disk.ts';
+import { archiveFile } from '../../../../backup/wal/archive.ts';
+import { nodeFileSystem } from '../../../../backup/wal/disk.ts';
 import { expect } from '../../../harness/waiting.ts';
-import { first, place, remove } from '../../../unit/wal/archive-of.ts';
+import { first, place, remove } from '../../../unit/backup/wal/archive-of.ts';
 import type { FunctionCase } from '../case.ts';
 
 const refused = (code: string): FunctionCase => ({

@@ -1,9 +1,9 @@
 // Health checks by HEAD and OPTIONS, which traffic managers send by default.
 import { request } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { createHealthServer } from '../../../../serve/server.ts';
+import { createHealthServer } from '../../../../status/serve/server.ts';
 import { expect } from '../../../harness/waiting.ts';
-import { findingWith, primaryState } from '../../../unit/serve/states.ts';
+import { findingWith, primaryState } from '../../../unit/status/serve/states.ts';
 import type { FunctionCase } from '../case.ts';
 
 function statusOf(port: number, method: string, path: string): Promise<number | undefined> {

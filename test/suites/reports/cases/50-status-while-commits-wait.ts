@@ -1,9 +1,9 @@
 // cfha status while every commit waits for a standby, or while the primary's monitor has failed.
 import { judgeRegion } from '../../../../status/report/region-status.ts';
 import { expect } from '../../../harness/waiting.ts';
-import { aView, primary, standby } from '../../../unit/roles/pretend-view.ts';
+import { aView, primary, standby } from '../../../unit/operate/roles/pretend-view.ts';
 import type { FunctionCase } from '../case.ts';
-import { primaryState } from '../../../unit/serve/states.ts';
+import { primaryState } from '../../../unit/status/serve/states.ts';
 
 const now = new Date(1_764_050_012_000);
 const sync = standby('db2', { attributes: { 'pg-data-status': 'STREAMING|SYNC' } });

@@ -1,7 +1,7 @@
 // cfha status when there is no primary, and no standby streams.
 import { judgeRegion } from '../../../../status/report/region-status.ts';
 import { expect } from '../../../harness/waiting.ts';
-import { aNodeView, aView } from '../../../unit/roles/pretend-view.ts';
+import { aNodeView, aView } from '../../../unit/operate/roles/pretend-view.ts';
 import type { FunctionCase } from '../case.ts';
 
 const out = (name: string) => aNodeView(name, { attributes: { 'pg-data-status': 'DISCONNECT' } });

@@ -1,9 +1,9 @@
 // What cfha advises for a resource that failed, was given up, banned or disabled.
 import type { View } from '../../../../lib/pacemaker/cib/region-view.ts';
-import { clearRecordedFailures } from '../../../../roles/cleanup.ts';
+import { clearRecordedFailures } from '../../../../operate/roles/cleanup.ts';
 import { judgeRegion } from '../../../../status/report/region-status.ts';
 import { expect } from '../../../harness/waiting.ts';
-import { aNodeView, aView, play, primary } from '../../../unit/roles/pretend-view.ts';
+import { aNodeView, aView, play, primary } from '../../../unit/operate/roles/pretend-view.ts';
 import type { FunctionCase } from '../case.ts';
 
 const stopped = (changes: Parameters<typeof aNodeView>[1] = {}) => aNodeView('db2', { role: undefined, ...changes });

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseRegionView } from '../../../../lib/pacemaker/cib/region-view.ts';
-import { endStandby } from '../../../../roles/standby.ts';
+import { endStandby } from '../../../../operate/roles/standby.ts';
 import { expect } from '../../../harness/waiting.ts';
 import type { FunctionCase } from '../case.ts';
 

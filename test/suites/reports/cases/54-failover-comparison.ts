@@ -1,9 +1,9 @@
 // cfha failover where each of two nodes has ruled the other out.
 import { runAction } from '../../../../agent/loop.ts';
-import { promoteWithoutPrimary } from '../../../../roles/failover.ts';
+import { promoteWithoutPrimary } from '../../../../operate/roles/failover.ts';
 import { expect } from '../../../harness/waiting.ts';
 import { aCall, aNode, anAnswer, aSnapshotOfEachState, PretendRegion } from '../../../unit/agent/pretend-region.ts';
-import { aNodeView, aView } from '../../../unit/roles/pretend-view.ts';
+import { aNodeView, aView } from '../../../unit/operate/roles/pretend-view.ts';
 import type { FunctionCase } from '../case.ts';
 
 const out = (name: string, handover: string) =>

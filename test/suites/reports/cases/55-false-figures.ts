@@ -4,9 +4,9 @@ import {
   judgeDivergence,
   formatEvidenceAttribute,
 } from '../../../../agent/rules/rejoin/divergence.ts';
-import { unlockNode } from '../../../../roles/unlock.ts';
+import { unlockNode } from '../../../../operate/roles/unlock.ts';
 import { expect } from '../../../harness/waiting.ts';
-import { aNodeView, aView, primary } from '../../../unit/roles/pretend-view.ts';
+import { aNodeView, aView, primary } from '../../../unit/operate/roles/pretend-view.ts';
 import type { FunctionCase } from '../case.ts';
 
 const local = { systemId: '7000000000000000001', timeline: 1, end: 0x30e83c0n, ancestors: [] };

@@ -5,7 +5,7 @@ import { buildDesiredConfiguration } from '../../../../bootstrap/cluster/cib/des
 import { listGoals } from '../../../../bootstrap/plan.ts';
 import { reachGoals } from '../../../../bootstrap/engine/goal-loop.ts';
 import { regionFileSchema } from '../../../../region/file/schema.ts';
-import { parseWalSettings } from '../../../../wal/settings.ts';
+import { parseWalSettings } from '../../../../backup/wal/settings.ts';
 import { endsTheSame } from '../killed-anywhere.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
 import { buildLookRequest } from '../../../../bootstrap/look/look-request.ts';

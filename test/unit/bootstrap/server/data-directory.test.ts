@@ -19,13 +19,13 @@ import { hashText } from '../../../../lib/host/files/transfer.ts';
 import { asServiceUser } from '../../../../lib/host/files/as-owner.ts';
 import { describeSystemError } from '../../../../lib/host/system-error.ts';
 import { buildCallCommand, buildGoalCall, type NodeCall } from '../../../../lib/host/node-calls/call.ts';
-import { nameDirectoryCall, prepareDirectoryCall } from '../../../../node/data/new-directory.ts';
+import { nameDirectoryCall, prepareDirectoryCall } from '../../../../lib/node/data/new-directory.ts';
 import {
   adaptDataCall,
   checkUnchangedCall,
   commentOutCall,
   includeSettingsCall,
-} from '../../../../node/data/settings-files.ts';
+} from '../../../../lib/node/data/settings-files.ts';
 import { isRoot } from '../../service-user.ts';
 import { asRoot } from '../../skipping.ts';
 import { mountCall, ownMountPointCall } from '../../../../bootstrap/storage/mount-point.ts';

@@ -4,7 +4,7 @@ import { formatDiskCall } from '../../../../bootstrap/storage/block-device.ts';
 import { labelDirectoryCall, labelPortCall, readLabels } from '../../../../bootstrap/storage/labels.ts';
 import { createSbdDiskCall } from '../../../../bootstrap/fencing/sbd/disk.ts';
 import type { Exec, Result } from '../../../../lib/host/processes/exec.ts';
-import { findFstabSource } from '../../../../node/facts/mounts.ts';
+import { findFstabSource } from '../../../../lib/node/facts/mounts.ts';
 
 type Answers = Readonly<Record<string, string | Partial<Result>>>;
 

@@ -6,7 +6,7 @@ import { listChanges } from '../../../../lib/changes/record.ts';
 import { findUnfinished } from '../../../../lib/changes/unfinished.ts';
 import type { Exec } from '../../../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
-import { attributeEntries } from '../../../../history/attribution.ts';
+import { attributeEntries } from '../../../../status/history/attribution.ts';
 import { exchangeItems } from '../../../../watcher/act/record/exchange.ts';
 import { openOwnCopy } from '../../../../lib/changes/own-copy.ts';
 import { aChange } from './entries.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals';
 import { combineWork, type WorkFacts } from '../../../../status/facts/topics/changes.ts';
 import { judgeRegion } from '../../../../status/report/region-status.ts';
-import { aView, primary, standby } from '../../roles/pretend-view.ts';
+import { aView, primary, standby } from '../../operate/roles/pretend-view.ts';
 import { aChange } from './entries.ts';
 
 const update = aChange(1, { step: { says: 'run the command on db2', node: 'db2' } });

@@ -15,7 +15,7 @@ import {
 } from '../../../../lib/config-file/values.ts';
 import { formatProblem, parseConfigText } from '../../../../lib/config-file/yaml-file.ts';
 import { formatYaml } from '../../../../lib/config-file/yaml/writer.ts';
-import { formatCommentedFile } from '../../../../init/commented-file.ts';
+import { formatCommentedFile } from '../../../../bootstrap/init/commented-file.ts';
 
 const options = valueMap(z.string(), scalarWith({}), 'options');
 const schema = mapping({

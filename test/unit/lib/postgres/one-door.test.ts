@@ -12,14 +12,14 @@ const known: Readonly<Record<string, string>> = {
   'lib/postgres/data/base-backup.ts': 'its service has them (service-file.ts)',
   'lib/postgres/data/rewind.ts': 'its service has them (service-file.ts)',
   'bootstrap/fencing/fence-test.ts': 'asServiceUserArgv() has them',
-  'node/data/first-clone.ts': 'its variable `env` has them',
+  'lib/node/data/first-clone.ts': 'its variable `env` has them',
   'lib/postgres/server/promotion-checkpoint.ts': 'its service has them (service-file.ts)',
   'lib/postgres/server/unlogged.ts': 'the caller of its script sets them',
   'bootstrap/source/copy/clients.ts': 'tryClient() has them',
   'bootstrap/source/physical/clone.ts': 'it reads the server’s own settings, which ours would hide',
   'bootstrap/source/copy/source-problem.ts': 'a role of another region’s server, which may not choose them',
   'bootstrap/source/look/answers.ts': 'PostgreSQL 9.2 lacks some of them, and they would hide the server’s own',
-  'roles/change/primary-queries.ts': 'the service file of withPrimaryClient has them',
+  'operate/roles/change/primary-queries.ts': 'the service file of withPrimaryClient has them',
 };
 
 it('every psql has our settings', () => {

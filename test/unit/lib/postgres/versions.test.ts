@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals';
 import { askVersionRefusal } from '../../../../lib/postgres/known-version.ts';
 import { supportedVersions } from '../../../../lib/postgres/versions.ts';
 import { findServerWarnings } from '../../../../status/judge/servers/warnings.ts';
-import { primaryState } from '../../serve/states.ts';
+import { primaryState } from '../../status/serve/states.ts';
 
 const { to } = supportedVersions;
 

@@ -15,7 +15,7 @@ import {
   type Certificates,
   type NodeCertificate,
 } from '../../../../region/certificates/certificate.ts';
-import { certificatesCommand } from '../../../../certificates/command.ts';
+import { certificatesCommand } from '../../../../bootstrap/certificates/command.ts';
 import {
   listMissingCaFindings,
   listCertificateFindings,

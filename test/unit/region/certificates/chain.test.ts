@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from '@jest/globals';
 import { findCertificateProblems } from '../../../../region/certificates/certificate.ts';
 import { listExpiryNotes } from '../../../../bootstrap/preflight/findings/certificates.ts';
-import { certificatesCommand } from '../../../../certificates/command.ts';
+import { certificatesCommand } from '../../../../bootstrap/certificates/command.ts';
 import { findChainExpiry } from '../../../../lib/host/network/certificate-chain.ts';
 import { aFile } from '../../bootstrap/pretend-hosts.ts';
 

@@ -8,7 +8,7 @@ import {
   listEditCommands,
 } from '../../../../bootstrap/cluster/cib/configuration-differences.ts';
 import { listSharedObstacles } from '../../../../bootstrap/cluster/cib/constraint-differences.ts';
-import { deriveRegionFile } from '../../../../init/running-cluster.ts';
+import { deriveRegionFile } from '../../../../bootstrap/init/running-cluster.ts';
 import { parseCibConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
 import { listDormantConstraintIds } from '../../../../lib/pacemaker/cib/location-constraints.ts';
 import { parseXmlDocument } from '../../../../lib/pacemaker/cib/xml-parser.ts';

@@ -7,8 +7,8 @@ import {
 } from '../../../../bootstrap/cluster/cib/desired-configuration.ts';
 import { findConsistencyProblems } from '../../../../region/file/consistency.ts';
 import type { RunningCluster } from '../../../../region/cluster-facts.ts';
-import { formatCommentedFile } from '../../../../init/commented-file.ts';
-import { deriveRegionFile } from '../../../../init/running-cluster.ts';
+import { formatCommentedFile } from '../../../../bootstrap/init/commented-file.ts';
+import { deriveRegionFile } from '../../../../bootstrap/init/running-cluster.ts';
 import { regionFileSchema, type RegionSpec } from '../../../../region/file/schema.ts';
 import { parseCibConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
 import { aContext, aFile } from '../../bootstrap/pretend-hosts.ts';

@@ -2,9 +2,9 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from '@jest/globals';
 import { addRenameFallback } from '../../../../sites/commands/wal-archive.ts';
-import { archiveFile } from '../../../../wal/archive.ts';
-import { nodeFileSystem } from '../../../../wal/disk.ts';
-import { fault, first, place, remove, segment, type Place } from '../../wal/archive-of.ts';
+import { archiveFile } from '../../../../backup/wal/archive.ts';
+import { nodeFileSystem } from '../../../../backup/wal/disk.ts';
+import { fault, first, place, remove, segment, type Place } from '../../backup/wal/archive-of.ts';
 
 let at: Place;
 beforeEach(() => {

@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from '@jest/globals';
 import { listFormerFiles, moveFormerFiles } from '../../../../sites/archive/former-wal.ts';
-import { place, remove, type Place } from '../../wal/archive-of.ts';
+import { place, remove, type Place } from '../../backup/wal/archive-of.ts';
 import { aBackup, aFile, afterFailover, anArchive, nameOf } from './pretend-archives.ts';
 
 const backups = [aBackup(1, 1), aBackup(2, 6)];

@@ -3,8 +3,8 @@ import type { HistoryFile } from '../../../../lib/postgres/wal/timeline-fit.ts';
 import { buildSegmentName } from '../../../../lib/postgres/wal/timeline-history.ts';
 import { parseWalName } from '../../../../lib/postgres/wal/wal-names.ts';
 import type { ArchiveContents, SiteServer } from '../../../../sites/archive/contents.ts';
-import type { Backup } from '../../../../wal/archive-contents/backups.ts';
-import type { WalFile } from '../../../../wal/archive-contents/listing.ts';
+import type { Backup } from '../../../../backup/wal/archive-contents/backups.ts';
+import type { WalFile } from '../../../../backup/wal/archive-contents/listing.ts';
 
 export const day = 86_400_000;
 const segmentBytes = 1 << 20;

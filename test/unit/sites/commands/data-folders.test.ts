@@ -20,7 +20,7 @@ import { readLivePidFile } from '../../../../sites/site/local-server.ts';
 import { readPassfilePrivacy } from '../../../../sites/config/passfile.ts';
 import { removeDirectoryTree } from '../../../../lib/host/files/directories.ts';
 import { buildDataPaths } from '../../../../lib/postgres/data/data-directory.ts';
-import { markCopyComplete } from '../../../../node/data/replace-data.ts';
+import { markCopyComplete } from '../../../../lib/node/data/replace-data.ts';
 import { createUserDirectory } from '../../../../sites/commands/data-folders.ts';
 import { pairSchema } from '../../../../sites/config/schema.ts';
 import { removeStandbyFiles, writeStandbyFiles } from '../../../../sites/commands/standby-files.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { listNonRecycledSegments, nameKeptFolder, parseRewindDryRun } from '../../../../sites/repair/rewind.ts';
 import type { Facts } from '../../../../sites/rules/facts.ts';
 import { findFailoverObstacle, findSwitchoverObstacle, planRejoin } from '../../../../sites/rules/role-change.ts';
-import { segment } from '../../wal/archive-of.ts';
+import { segment } from '../../backup/wal/archive-of.ts';
 import { allSay, aPrimary, aStandby, silent } from '../pretend-sites.ts';
 
 const primaryThere = aStandby.other;

@@ -3,12 +3,12 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { describe, expect, it } from '@jest/globals';
-import type { HealthCheckResult } from '../../../../serve/answer.ts';
-import { buildNodeStatusBody } from '../../../../serve/node-status.ts';
+import type { HealthCheckResult } from '../../../../status/serve/answer.ts';
+import { buildNodeStatusBody } from '../../../../status/serve/node-status.ts';
 import { sendRequest } from '../../../../lib/host/network/http.ts';
 import { combineStatus, nodeStatusSchema } from '../../../../status/present/remote/endpoint-status.ts';
 import { createEndpointRegion } from '../../../../status/present/remote/fleet.ts';
-import { findingWith, primaryState, standbyState } from '../../serve/states.ts';
+import { findingWith, primaryState, standbyState } from '../serve/states.ts';
 import { formatStatus } from '../../../../status/present/status-text.ts';
 
 const [primary, standby] = [findingWith(primaryState), findingWith(standbyState)];

@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals';
 import { describeBackups, findBackupWarnings, listBackupResults } from '../../../../status/judge/nodes/job-findings.ts';
-import { aNodeView, aView } from '../../roles/pretend-view.ts';
+import { aNodeView, aView } from '../../operate/roles/pretend-view.ts';
 
 const now = new Date(1_764_050_000_000);
 const ago = (hours: number): number => now.getTime() / 1000 - hours * 3600;

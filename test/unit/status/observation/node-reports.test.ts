@@ -2,8 +2,8 @@ import { expect, it } from '@jest/globals';
 import type { StatusFacts } from '../../../../status/facts/facts.ts';
 import { addPeerProblemWarnings, planProblemCodesUpdate } from '../../../../status/report/node-reports.ts';
 import { findServerWarnings } from '../../../../status/judge/servers/warnings.ts';
-import { primaryState } from '../../serve/states.ts';
-import { aView } from '../../roles/pretend-view.ts';
+import { primaryState } from '../serve/states.ts';
+import { aView } from '../../operate/roles/pretend-view.ts';
 
 const plain: StatusFacts = { local: undefined, fencing: [], now: new Date(0) };
 const failing: StatusFacts = { ...plain, warnings: [{ code: 'ARCHIVE_FAILING', says: '', todo: undefined }] };

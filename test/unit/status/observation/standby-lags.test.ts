@@ -6,7 +6,7 @@ import type { Exec } from '../../../../lib/host/processes/exec.ts';
 import type { NodeView } from '../../../../lib/pacemaker/cib/region-view.ts';
 import { measureStandbyLags } from '../../../../status/collect/server/standby-lags.ts';
 import { aCall } from '../../agent/pretend-region.ts';
-import { aView, primary, standby } from '../../roles/pretend-view.ts';
+import { aView, primary, standby } from '../../operate/roles/pretend-view.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'cfha-lags-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -6,9 +6,9 @@ import { formatAllResults, formatCheckResult, judgeMeasurement } from '../../../
 import { services, type Service, type ServiceName } from '../../../../status/present/check/services.ts';
 import { isExceeded, parseThreshold } from '../../../../status/present/check/threshold.ts';
 import type { View } from '../../../../lib/pacemaker/cib/region-view.ts';
-import { aNodeView, aView, primary, standby } from '../../roles/pretend-view.ts';
+import { aNodeView, aView, primary, standby } from '../../operate/roles/pretend-view.ts';
 import { buildRegionState } from '../../../../status/report/region-state.ts';
-import { primaryState } from '../../serve/states.ts';
+import { primaryState } from '../serve/states.ts';
 
 const now = new Date(1_764_050_012_000);
 const lags = [{ node: 'db2', bytes: 33_554_432, seconds: 1.25 }];

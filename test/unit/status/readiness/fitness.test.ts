@@ -1,8 +1,8 @@
 import { describe, expect, it } from '@jest/globals';
 import { findShortages, type DirectoryRoom } from '../../../../status/facts/topics/disks.ts';
-import { refuseUnfitNodes } from '../../../../roles/change/successor-test.ts';
-import { restartPostgres } from '../../../../roles/restart.ts';
-import { createSwitchoverCommand } from '../../../../roles/switchover/switchover.ts';
+import { refuseUnfitNodes } from '../../../../operate/roles/change/successor-test.ts';
+import { restartPostgres } from '../../../../operate/roles/restart.ts';
+import { createSwitchoverCommand } from '../../../../operate/roles/switchover/switchover.ts';
 import { readNextValue, type ServerCatalog } from '../../../../status/collect/fitness/catalog.ts';
 import { resolveListening } from '../../../../status/collect/fitness/hosts.ts';
 import { findSettingDefects } from '../../../../status/collect/fitness/settings.ts';
@@ -10,7 +10,7 @@ import { formatRemedy } from '../../../../status/report/wording.ts';
 import { findPendingRestarts, findUnfitStandbys } from '../../../../status/judge/servers/fitness.ts';
 import type { ServerFitness } from '../../../../status/facts/topics/server.ts';
 import { judgeRegion } from '../../../../status/report/region-status.ts';
-import { planShutdown, aRegion, aView, primary, standby } from '../../roles/pretend-view.ts';
+import { planShutdown, aRegion, aView, primary, standby } from '../../operate/roles/pretend-view.ts';
 
 describe('a disk', () => {
   const room = {

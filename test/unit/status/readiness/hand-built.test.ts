@@ -6,7 +6,7 @@ import { createRefusalMemory, refusedQueries } from '../../../../status/collect/
 import { resolveListening } from '../../../../status/collect/fitness/hosts.ts';
 import { digestClientRules, findSettingDefects } from '../../../../status/collect/fitness/settings.ts';
 import { recorded } from '../../verify/pretend-nodes.ts';
-import { aView } from '../../roles/pretend-view.ts';
+import { aView } from '../../operate/roles/pretend-view.ts';
 
 it('repeats a refused login seldom, but at once after a change', async () => {
   let [nowMs, logins] = [0, 0];

@@ -5,7 +5,7 @@ import { formatExitReason, formatReason } from '../../../../agent/reasons.ts';
 import type { MeasureContext } from '../../../../watcher/measurer.ts';
 import { createFailureMeasurer } from '../../../../watcher/measure/last-failure.ts';
 import { judgeRegion } from '../../../../status/report/region-status.ts';
-import { aView, primary, standby } from '../../roles/pretend-view.ts';
+import { aView, primary, standby } from '../../operate/roles/pretend-view.ts';
 
 const failure = (path: string) =>
   ({

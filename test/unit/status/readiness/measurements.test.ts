@@ -11,9 +11,9 @@ import { judgeTopic } from '../../../../status/judge/servers/members.ts';
 import { wordFinding } from '../../../../status/report/wording.ts';
 import { startMeasuring, type MeasureContext } from '../../../../watcher/measurer.ts';
 import { findMaxAgeSeconds, type Measurements } from '../../../../status/facts/topic.ts';
-import { findReasonToCancelSwitchover } from '../../../../roles/switchover/scheduled-run.ts';
+import { findReasonToCancelSwitchover } from '../../../../operate/roles/switchover/scheduled-run.ts';
 import { judgeRegion } from '../../../../status/report/region-status.ts';
-import { aView, primary, standby } from '../../roles/pretend-view.ts';
+import { aView, primary, standby } from '../../operate/roles/pretend-view.ts';
 
 const topic = { name: 't', subject: 'it', schema: z.number(), perRole: true };
 

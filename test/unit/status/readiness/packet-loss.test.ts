@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals';
 import { findLossyNetworks } from '../../../../status/judge/cluster/daemons.ts';
 import { createLossCounter } from '../../../../watcher/measure/packet-loss.ts';
-import { aRegion, aView, primary, standby } from '../../roles/pretend-view.ts';
+import { aRegion, aView, primary, standby } from '../../operate/roles/pretend-view.ts';
 
 it.each([
   ['a steady loss', [0, 14, 28, 42], true],

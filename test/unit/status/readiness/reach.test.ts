@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals';
 import { findUnfitness } from '../../../../status/judge/fitness.ts';
 import { findUnreachableStandbys } from '../../../../status/judge/servers/reach.ts';
-import { aRegion, aView, primary, standby } from '../../roles/pretend-view.ts';
+import { aRegion, aView, primary, standby } from '../../operate/roles/pretend-view.ts';
 
 const measurements = {
   db1: { reach: { value: { port: 5432, silent: { db2: 'ECONNREFUSED' } } } },

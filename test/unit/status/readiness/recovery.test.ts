@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals';
 import { watchRecoveryRecords } from '../../../../meta/recovery-record.ts';
 import { addReplaySample, judgeBacklog, type ReplaySample } from '../../../../status/judge/nodes/backlog.ts';
 import { judgeRegion } from '../../../../status/report/region-status.ts';
-import { aView, primary, standby } from '../../roles/pretend-view.ts';
+import { aView, primary, standby } from '../../operate/roles/pretend-view.ts';
 
 const at = (seconds: number, replayedMb: number, receivedMb: number): ReplaySample => ({
   atMs: seconds * 1000,

@@ -8,7 +8,7 @@ import { selectAdvice } from '../../../../status/report/advice.ts';
 import { adviseOnStep, adviseWait } from '../../../../status/judge/advice/wait.ts';
 import { formatStatus } from '../../../../status/present/status-text.ts';
 import { formatRemedy } from '../../../../status/report/wording.ts';
-import { aNodeView, aView, primary, standby } from '../../roles/pretend-view.ts';
+import { aNodeView, aView, primary, standby } from '../../operate/roles/pretend-view.ts';
 import { buildRegionState } from '../../../../status/report/region-state.ts';
 
 const startMs = 1_764_050_000_000;

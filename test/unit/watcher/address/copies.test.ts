@@ -4,7 +4,7 @@ import type { Exec } from '../../../../lib/host/processes/exec.ts';
 import type { View } from '../../../../lib/pacemaker/cib/region-view.ts';
 import { parseCib } from '../../../../lib/pacemaker/cib/sections.ts';
 import { findOtherHolder, listRegionAddresses, type Region } from '../../../../watcher/act/address/addresses.ts';
-import { aView, primary, standby } from '../../roles/pretend-view.ts';
+import { aView, primary, standby } from '../../operate/roles/pretend-view.ts';
 
 const address = '192.0.2.1';
 

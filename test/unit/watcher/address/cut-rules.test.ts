@@ -8,7 +8,7 @@ import {
   type Testimony,
 } from '../../../../watcher/act/address/cut-rules.ts';
 import { between, chance, pick, seeded, type Random } from '../../../harness/random.ts';
-import { aView, primary, standby } from '../../roles/pretend-view.ts';
+import { aView, primary, standby } from '../../operate/roles/pretend-view.ts';
 
 const testimony: Testimony = { sight: 'others', ageMs: 0, doubtAgeMs: Infinity };
 const told = (changes: Partial<Testimony>) => ({ testimonies: new Map([['db2', { ...testimony, ...changes }]]) });

@@ -5,7 +5,7 @@ import { createLedger, type Client } from '../../../../watcher/act/connections/l
 import { resetConnections } from '../../../../watcher/act/connections/reset.ts';
 import { selectPort } from '../../../../watcher/act/connections/task.ts';
 import { createArrivalTest, parseClients } from '../../../../watcher/act/connections/tcp-table.ts';
-import { aRegion, aView } from '../../roles/pretend-view.ts';
+import { aRegion, aView } from '../../operate/roles/pretend-view.ts';
 
 const endpoint = { address: '10.0.0.100', port: 5432 };
 

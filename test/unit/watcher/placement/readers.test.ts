@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals';
 import type { NodeView } from '../../../../lib/pacemaker/cib/region-view.ts';
 import { addLagSample, emptyLagMemory, chooseReadersNode } from '../../../../watcher/act/placement/readers-rules.ts';
 import { describeReaders, findReadersWarnings } from '../../../../status/judge/cluster/placement.ts';
-import { aView, primary, standby } from '../../roles/pretend-view.ts';
+import { aView, primary, standby } from '../../operate/roles/pretend-view.ts';
 
 const vip = { id: 'ro', address: '10.77.0.101', maxLagSeconds: 30, on: undefined };
 const lsnAt = (second: number): bigint => BigInt(10_000 + Math.round(second)) * 1000n + 1n;

@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals';
 import type { Hosts } from '../../../../lib/host/hosts.ts';
 import { withDrillMark } from '../../../../verify/region/return-hold.ts';
-import { aView } from '../../roles/pretend-view.ts';
+import { aView } from '../../operate/roles/pretend-view.ts';
 
 const preferring = { 'cfha-preferred-primary': 'db1' };
 

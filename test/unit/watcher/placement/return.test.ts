@@ -8,7 +8,7 @@ import {
   type ReturnMemory,
 } from '../../../../watcher/act/placement/return-rules.ts';
 import { findReturnWarnings } from '../../../../status/judge/cluster/placement.ts';
-import { aView, standby, withNode } from '../../roles/pretend-view.ts';
+import { aView, standby, withNode } from '../../operate/roles/pretend-view.ts';
 
 const idle = { work: { value: [] } };
 const healthy = {

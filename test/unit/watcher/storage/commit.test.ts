@@ -4,7 +4,7 @@ import { findObstacle } from '../../../../status/collect/commit/test-commit.ts';
 import { findCommitProblem } from '../../../../status/judge/servers/commit.ts';
 import { readAgentParameters } from '../../../../status/facts/agent-parameters.ts';
 import { formatRemedy } from '../../../../status/report/wording.ts';
-import { aView } from '../../roles/pretend-view.ts';
+import { aView } from '../../operate/roles/pretend-view.ts';
 
 function buildTarget(sslmode: string, ca?: string) {
   const parameters = readAgentParameters(aView({ parameters: { primary_conninfo_opt: `sslmode=${sslmode}` } }));

@@ -14,8 +14,8 @@ import {
   type Evidence,
   type StorageReport,
 } from '../../../../status/judge/cluster/storage-rules.ts';
-import { aView, primary, standby } from '../../roles/pretend-view.ts';
-import { standbyState } from '../../serve/states.ts';
+import { aView, primary, standby } from '../../operate/roles/pretend-view.ts';
+import { standbyState } from '../../status/serve/states.ts';
 
 const works: StorageReport = { state: 'works', seconds: 0, detail: '', limitSeconds: 30, primaryWalSeconds: 0 };
 const stalled = (seconds: number): StorageReport => ({ ...works, state: 'stalled', seconds, detail: '/data' });

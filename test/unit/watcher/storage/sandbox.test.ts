@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals';
 import { findStorageProblems } from '../../../../status/judge/cluster/storage.ts';
 import { formatRemedy, wordFinding } from '../../../../status/report/wording.ts';
-import { aView } from '../../roles/pretend-view.ts';
+import { aView } from '../../operate/roles/pretend-view.ts';
 
 it.each([
   ['EROFS', 'ReadWritePaths of cfha’s service on db2'],

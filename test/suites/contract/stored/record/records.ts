@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { buildVariable, ownBuild } from '../../../../../lib/host/node-calls/protocol.ts';
 import type { Argv } from '../../../../../lib/host/processes/exec.ts';
 import type { attributes } from '../../../../../meta/attributes.ts';
-import { answerFromRecording } from '../../../../unit/history/recording.ts';
+import { answerFromRecording } from '../../../../unit/status/history/recording.ts';
 import * as given from '../contents.ts';
 import { call, load } from './release-code.ts';
 
@@ -30,16 +30,16 @@ export async function writeHistory(tree: string): Promise<unknown> {
     code: 0,
     stdout: answerFromRecording(recording, argv.slice(argv.indexOf('nice') + 1)),
   });
-  const history = await call(tree, 'history/recorder/saved-history.ts#readOwnHistory', source, 0, exec);
+  const history = await call(tree, 'status/history/recorder/saved-history.ts#readOwnHistory', source, 0, exec);
   const { entries, save } = history as { entries: unknown; save: () => void };
   save();
   return entries;
 }
 
 const stepLists = {
-  'rolling update': 'update/rolling.ts#listRollingSteps',
+  'rolling update': 'operate/update/rolling.ts#listRollingSteps',
   restore: 'backup/restore-region/steps.ts#listRestoreSteps',
-  'major upgrade': 'update/major.ts#listMajorUpgradeSteps',
+  'major upgrade': 'operate/update/major.ts#listMajorUpgradeSteps',
 };
 
 /**
@@ -54,7 +54,7 @@ export async function writeProcedures(tree: string, spec: unknown): Promise<obje
     stdout: execFileSync(program, args, { encoding: 'utf8', env, input }),
   });
   const region = { spec, hosts: { run }, report: () => undefined };
-  const file = String(await load(tree, 'update/procedure.ts#procedureFile'));
+  const file = String(await load(tree, 'operate/update/procedure.ts#procedureFile'));
   const texts: Record<string, string> = {};
   for (const [kind, place] of Object.entries(stepLists)) {
     const procedure = { ...given.procedure, kind, settings: [], finished: [], awaitsAccept: false };
@@ -65,7 +65,7 @@ export async function writeProcedures(tree: string, spec: unknown): Promise<obje
     const isRolling = kind === 'rolling update';
     const work = isRolling ? { steps: [...idle, { id: 'end', run: keep }] } : { steps: idle, next: 'accept' };
     rmSync(file, { force: true });
-    await call(tree, 'update/procedure.ts#runRemainingSteps', region, { procedure, ...work });
+    await call(tree, 'operate/update/procedure.ts#runRemainingSteps', region, { procedure, ...work });
     if (!isRolling) keep();
   }
   return texts;

@@ -5,8 +5,8 @@ import { listMoveFindings } from '../../../../../bootstrap/source/cutover/findin
 import { listMoveGoals } from '../../../../../bootstrap/source/cutover/plan.ts';
 import type { Facts, HostFacts } from '../../../../../bootstrap/look/facts.ts';
 import { standbyLimitDefaults } from '../../../../../lib/postgres/settings/standby-limits.ts';
-import type { OldServer, OldServerState } from '../../../../../node/follower/old-server.ts';
-import type { FollowerRecord } from '../../../../../node/follower/record.ts';
+import type { OldServer, OldServerState } from '../../../../../lib/node/follower/old-server.ts';
+import type { FollowerRecord } from '../../../../../lib/node/follower/record.ts';
 import { formatMessage } from '../../../../../region/messages.ts';
 import { buildMoveStatus, formatMoveStatus } from '../../../../../status/move.ts';
 import { aContext, aFile, aSpec } from '../../pretend-hosts.ts';

@@ -6,8 +6,8 @@ import { readSavedText } from '../../../../../lib/host/files/disk.ts';
 import { readExactFile } from '../../../../../lib/host/files/transfer.ts';
 import { readJobSettings } from '../../../../../lib/jobs/settings.ts';
 import { parseSysconfig } from '../../../../../sites/config/import-sysconfig.ts';
-import { nodeFileSystem } from '../../../../../wal/disk.ts';
-import { parseWalSettings, readWalSettings } from '../../../../../wal/settings.ts';
+import { nodeFileSystem } from '../../../../../backup/wal/disk.ts';
+import { parseWalSettings, readWalSettings } from '../../../../../backup/wal/settings.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'cfha-saved-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -7,7 +7,7 @@ import {
   selectSegments,
 } from '../../../../../lib/postgres/wal/wal-files.ts';
 import { parseWalName, calculateSegmentNumber } from '../../../../../lib/postgres/wal/wal-names.ts';
-import { segment } from '../../../wal/archive-of.ts';
+import { segment } from '../../../backup/wal/archive-of.ts';
 
 describe('an LSN', () => {
   it('is read from the form of PostgreSQL, and written in it', () => {
