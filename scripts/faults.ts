@@ -33,7 +33,7 @@ const processFaults: readonly Fault[] = [
     drill('crash'),
     test('harness/region/cases/survival.ts', 'postmaster is killed'),
     test('harness/endings/endings.ts', 'postmaster is killed'),
-    test('suites/reports/cases/47-postmaster-killed.ts', 'reports it as not running'),
+    test('suites/agent/incidents/cases/47-postmaster-killed.ts', 'reports it as not running'),
   ]),
   fault(2, 'the standby’s postmaster is killed', [
     simulationTest('postmaster killed'),
@@ -54,7 +54,7 @@ const processFaults: readonly Fault[] = [
   fault(7, 'the standby is promoted without the cluster', [
     simulationTest('promoted by hand'),
     test('harness/postgres/random-history.ts', 'promote'),
-    test('suites/reports/cases/02-promoted-by-hand.ts', 'pg_promote'),
+    test('suites/agent/incidents/cases/02-promoted-by-hand.ts', 'pg_promote'),
   ]),
   fault(8, 'corosync is killed', [], 'same as faults 15 and 25 for the other node: the node is lost, and fenced'),
   fault(9, 'corosync is killed in a loop', [], 'same as fault 8; migration-threshold and fencing end the loop'),
@@ -211,7 +211,7 @@ const loadFaults: readonly Fault[] = [
   ]),
   fault(48, 'all connections are used', [test('suites/saturation/run.ts', 'all connections are taken')]),
   fault(49, 'the server is killed during a long DELETE', [
-    test('suites/reports/cases/47-postmaster-killed.ts', 'whatever its children still do'),
+    test('suites/agent/incidents/cases/47-postmaster-killed.ts', 'whatever its children still do'),
   ]),
   fault(50, 'a shutdown waits for a WAL sender or a checkpoint', [
     test('harness/endings/endings.ts', 'the standby does not receive the end of the WAL'),
@@ -254,7 +254,7 @@ const loadFaults: readonly Fault[] = [
   fault(62, 'a second failure during a rewind or a base backup', [
     test('suites/rejoin/run.ts', 'kill'),
     test('harness/endings/data.ts', 'loses its power during a base backup'),
-    test('suites/three/drills.ts', 'when the first is back'),
+    test('suites/failover/three/drills.ts', 'when the first is back'),
   ]),
 ];
 
@@ -300,56 +300,56 @@ const dataCentreFaults: readonly Fault[] = [
 const environmentFaults: readonly Fault[] = [
   fault(74, 'a traffic manager sends HTTP/1.1 without a Host header, or an absolute URL', [
     test('suites/health/haproxy.ts', 'ver HTTP/1.1'),
-    test('suites/reports/cases/18-health-requests.ts', 'without a Host header'),
+    test('suites/agent/incidents/cases/18-health-requests.ts', 'without a Host header'),
   ]),
   fault(75, 'the nodes, or the data, have collations of another version of glibc or ICU', [
     check('COLLATIONS_DIFFER'),
     check('COLLATIONS_DIFFER'),
     check('COLLATION_CHANGED'),
     test(
-      'suites/reports/cases/20-collations.ts',
+      'suites/agent/incidents/cases/20-collations.ts',
       'a database has another version of its collation recorded than its server has',
     ),
   ]),
   fault(76, 'a tablespace is created in a directory that the standby does not have', [
     check('TABLESPACE_MISSING'),
-    test('suites/reports/cases/21-tablespace.ts', 'the standby lacks'),
+    test('suites/agent/incidents/cases/21-tablespace.ts', 'the standby lacks'),
   ]),
   fault(77, 'another unit, a Debian cluster or cron starts PostgreSQL at boot', [
     check('STARTED_ELSEWHERE'),
     test('suites/verify/faults.ts', 'starts PostgreSQL at boot'),
-    test('suites/reports/cases/29-versioned-units.ts', 'units of any name'),
+    test('suites/agent/incidents/cases/29-versioned-units.ts', 'units of any name'),
   ]),
   fault(78, 'needrestart or unattended upgrades restart the cluster’s services', [
     check('AUTOMATIC_UPDATES'),
     check('AUTOMATIC_UPDATES'),
-    test('suites/reports/cases/30-needrestart.ts', 'are found'),
+    test('suites/agent/incidents/cases/30-needrestart.ts', 'are found'),
   ]),
   fault(79, 'the standby is lost in maintenance mode, with synchronous replication', [
     check('MAINTENANCE'),
-    test('suites/reports/cases/34-maintenance-sync.ts', 'maintenance mode'),
+    test('suites/agent/incidents/cases/34-maintenance-sync.ts', 'maintenance mode'),
   ]),
   fault(80, 'data of PostgreSQL 12, whose programs lack options that the agent needs', [
-    test('suites/reports/cases/35-postgresql-12.ts', 'PostgreSQL 12 is refused'),
+    test('suites/agent/incidents/cases/35-postgresql-12.ts', 'PostgreSQL 12 is refused'),
     test('suites/differential/scenarios/replication.ts', 'data of PostgreSQL 12'),
   ]),
   fault(
     81,
     'the configuration is outside the data directory, a standby.signal remains, and a killed primary is rewound',
-    [test('suites/reports/cases/37-configuration-outside.ts', 'rewound')],
+    [test('suites/agent/incidents/cases/37-configuration-outside.ts', 'rewound')],
   ),
   fault(82, 'quotes, backslashes and blanks in the replication user’s name and password', [
-    test('suites/reports/cases/38-quoted-name.ts', 'scram-sha-256'),
+    test('suites/agent/incidents/cases/38-quoted-name.ts', 'scram-sha-256'),
   ]),
   fault(83, 'a standby has replayed more than the new primary had when it was promoted', [
-    test('suites/reports/cases/40-restart-for-rewind.ts', 'ahead of the fork'),
-    test('suites/reports/cases/40-ahead-standby-rewound.ts', 'a running standby is ahead'),
+    test('suites/agent/incidents/cases/40-restart-for-rewind.ts', 'ahead of the fork'),
+    test('suites/agent/incidents/cases/40-ahead-standby-rewound.ts', 'a running standby is ahead'),
   ]),
   fault(84, 'the WAL that a rewind needs was removed', [
-    test('suites/reports/cases/41-rewind-without-wal.ts', 'ends in a copy'),
+    test('suites/agent/incidents/cases/41-rewind-without-wal.ts', 'ends in a copy'),
   ]),
   fault(85, 'the tmpdir of rep_mode=slave is missing', [
-    test('suites/reports/cases/46-slave-without-tmpdir.ts', 'tmpdir'),
+    test('suites/agent/incidents/cases/46-slave-without-tmpdir.ts', 'tmpdir'),
   ]),
   fault(
     86,
@@ -361,71 +361,71 @@ const environmentFaults: readonly Fault[] = [
 
 const directoryFaults: readonly Fault[] = [
   fault(87, 'node names result in invalid slot names, or in one slot name for two nodes', [
-    test('suites/reports/cases/07-slot-names.ts', 'are refused by validation'),
+    test('suites/agent/incidents/cases/07-slot-names.ts', 'are refused by validation'),
   ]),
   fault(88, 'a slot cannot be created at a promotion', [
-    test('suites/reports/cases/07-slot-names.ts', 'fails no promotion'),
+    test('suites/agent/incidents/cases/07-slot-names.ts', 'fails no promotion'),
   ]),
   fault(89, 'an administrator drops the slot of a stopped standby', [
-    test('suites/reports/cases/08-slot-made-again.ts', 'is made again'),
+    test('suites/agent/incidents/cases/08-slot-made-again.ts', 'is made again'),
   ]),
   fault(90, 'a program of archive_command is only in /usr/local/bin', [
     check('ENVIRONMENT_IGNORED'),
-    test('suites/reports/cases/10-server-path.ts', 'PATH leads to'),
+    test('suites/agent/incidents/cases/10-server-path.ts', 'PATH leads to'),
   ]),
   fault(91, 'two PostgreSQL resources have the same tmpdir', [
     check('CONFIGURATION_UNSAFE'),
-    test('suites/reports/cases/13-one-tmpdir.ts', 'a second resource'),
+    test('suites/agent/incidents/cases/13-one-tmpdir.ts', 'a second resource'),
   ]),
   fault(92, 'configuration, certificates and keys are in the data directory of a node that is rewound or cloned', [
-    test('suites/reports/cases/14-own-files.ts', 'own after a'),
-    test('suites/reports/cases/14-own-files.ts', 'may not write a file'),
+    test('suites/agent/incidents/cases/14-own-files.ts', 'own after a'),
+    test('suites/agent/incidents/cases/14-own-files.ts', 'may not write a file'),
   ]),
   fault(93, 'a former primary retains a logical slot as a standby', [
     check('SLOTS_UNUSED'),
-    test('suites/reports/cases/15-logical-slots.ts', 'keeps a logical slot'),
+    test('suites/agent/incidents/cases/15-logical-slots.ts', 'keeps a logical slot'),
   ]),
   fault(94, 'a logical slot must continue after a failover (PostgreSQL 17)', [
-    test('suites/reports/cases/19-subscriber.ts', 'a subscriber continues'),
-    test('suites/reports/cases/19-synchronised-slots.ts', 'what synchronised slots need'),
+    test('suites/agent/incidents/cases/19-subscriber.ts', 'a subscriber continues'),
+    test('suites/agent/incidents/cases/19-synchronised-slots.ts', 'what synchronised slots need'),
   ]),
   fault(95, 'a node needs a base backup, and its data directory or its pg_wal is a mount point', [
     check('CLONE_IMPOSSIBLE'),
-    test('suites/reports/cases/23-place-of-a-copy.ts', 'a mount point in the data directory'),
+    test('suites/agent/incidents/cases/23-place-of-a-copy.ts', 'a mount point in the data directory'),
   ]),
   fault(96, 'memory is full, and the kernel kills a process', [
-    test('suites/reports/cases/31-oom-score.ts', 'protected from the OOM killer'),
+    test('suites/agent/incidents/cases/31-oom-score.ts', 'protected from the OOM killer'),
   ]),
   fault(97, 'the service user is not a system user, and logs out', [
     check('SHARED_MEMORY_REMOVED'),
-    test('suites/reports/cases/32-remove-ipc.ts', 'RemoveIPC'),
+    test('suites/agent/incidents/cases/32-remove-ipc.ts', 'RemoveIPC'),
   ]),
   fault(98, 'a reboot removes the statistics directory (before PostgreSQL 15)', [
-    test('suites/reports/cases/45-stats-directory.ts', 'stats_temp_directory'),
+    test('suites/agent/incidents/cases/45-stats-directory.ts', 'stats_temp_directory'),
   ]),
 ];
 
 const recoveryFaults: readonly Fault[] = [
   fault(99, 'the archive has the history of a foreign timeline', [
-    test('suites/reports/cases/06-foreign-history.ts', 'foreign timeline in the archive'),
+    test('suites/agent/incidents/cases/06-foreign-history.ts', 'foreign timeline in the archive'),
     test('unit/wal/archive-contents/histories.test.ts', 'does not get a timeline'),
   ]),
   fault(100, 'restore_command hangs during a failover or a start', [
-    test('suites/reports/cases/11-silent-archive.ts', 'holds up neither'),
-    test('suites/reports/cases/11-archive-hangs.ts', 'plug is pulled'),
+    test('suites/agent/incidents/cases/11-silent-archive.ts', 'holds up neither'),
+    test('suites/agent/incidents/cases/11-archive-hangs.ts', 'plug is pulled'),
   ]),
   fault(101, 'each base backup fails at the same page or file', [
-    test('suites/reports/cases/16-copy-that-fails.ts', 'fails in the same way'),
+    test('suites/agent/incidents/cases/16-copy-that-fails.ts', 'fails in the same way'),
     test('unit/agent/records/failed-base-backup.test.ts', 'the third copy'),
   ]),
   fault(102, 'a frozen receiver or a slow archiver delays a shutdown', [
-    test('suites/reports/cases/22-held-shutdown.ts', 'does not wait for'),
-    test('suites/reports/cases/22-shutdown-waits.ts', 'is frozen'),
+    test('suites/agent/incidents/cases/22-held-shutdown.ts', 'does not wait for'),
+    test('suites/agent/incidents/cases/22-shutdown-waits.ts', 'is frozen'),
   ]),
   fault(
     103,
     'the archive’s file system has no hard links',
-    [test('suites/reports/cases/36-no-hard-links.ts', 'hard link')],
+    [test('suites/agent/incidents/cases/36-no-hard-links.ts', 'hard link')],
     'tested with a failing system call, not with such a file system',
   ),
 ];
@@ -434,104 +434,104 @@ const primaryRoleFaults: readonly Fault[] = [
   fault(104, 'a program outside the cluster starts the former primary’s server at boot', [
     check('STARTED_ELSEWHERE'),
     simulationTest('power lost, started by a unit'),
-    test('suites/reports/cases/01-server-runs-at-probe.ts', 'a unit starts the former primary’s server'),
+    test('suites/agent/incidents/cases/01-server-runs-at-probe.ts', 'a unit starts the former primary’s server'),
   ]),
   fault(105, 'an old recovery target promotes the standby', [
     check('SETTING_OUTRANKS'),
-    test('suites/reports/cases/03-recovery-target.ts', 'is left in postgresql.auto.conf'),
-    test('suites/reports/cases/03-target-outranked.ts', 'recovery_target_action promote'),
+    test('suites/agent/incidents/cases/03-recovery-target.ts', 'is left in postgresql.auto.conf'),
+    test('suites/agent/incidents/cases/03-target-outranked.ts', 'recovery_target_action promote'),
   ]),
   fault(106, 'all nodes have recorded each other as out of date', [
-    test('suites/reports/cases/02-promoted-by-hand.ts', 'have disqualified each other'),
+    test('suites/agent/incidents/cases/02-promoted-by-hand.ts', 'have disqualified each other'),
     test('unit/agent/rules/election/wal-completeness.test.ts', 'recorded as out'),
   ]),
   fault(107, 'a promotion fails after it has recorded the other nodes as out of date', [
     simulationTest('promotion fails'),
-    test('suites/reports/cases/11-archive-hangs.ts', 'leaves the region electable'),
+    test('suites/agent/incidents/cases/11-archive-hangs.ts', 'leaves the region electable'),
     test('unit/agent/rules/election/promotion-intent.test.ts', 'takes back'),
   ]),
   fault(108, 'the CIB still has a lost node’s LSN', [
-    test('suites/reports/cases/17-lost-node.ts', 'does not outvote the survivors'),
+    test('suites/agent/incidents/cases/17-lost-node.ts', 'does not outvote the survivors'),
   ]),
   fault(109, 'the cluster is stopped and started in maintenance mode, and the server keeps running', [
-    test('suites/reports/cases/39-maintenance-restart.ts', 'is adopted without a gap'),
+    test('suites/agent/incidents/cases/39-maintenance-restart.ts', 'is adopted without a gap'),
   ]),
 ];
 
 const settingFaults: readonly Fault[] = [
   fault(110, 'postgresql.auto.conf or a later line overrides the agent’s settings', [
     check('SETTING_OUTRANKS'),
-    test('suites/reports/cases/12-settings-outranked.ts', 'alter system on a standby'),
+    test('suites/agent/incidents/cases/12-settings-outranked.ts', 'alter system on a standby'),
     test('suites/differential/scenarios/settings.ts', 'D61'),
   ]),
   fault(111, 'a standby has lower limits than its primary', [
     check('SETTINGS_DIFFER'),
-    test('suites/reports/cases/25-limits-below.ts', 'smaller limits'),
-    test('suites/reports/cases/25-smaller-settings.ts', 'the standby is promoted'),
+    test('suites/agent/incidents/cases/25-limits-below.ts', 'smaller limits'),
+    test('suites/agent/incidents/cases/25-smaller-settings.ts', 'the standby is promoted'),
   ]),
   fault(112, 'replay is slow, paused, delayed, or blocked by a query when the standby must be promoted', [
     check('STANDBY_HINDERED'),
     test('suites/outages/cases/long-recovery.ts', 'promoted at the first attempt'),
-    test('suites/reports/cases/24-replay-held-up.ts', 'conflicts with replay'),
+    test('suites/agent/incidents/cases/24-replay-held-up.ts', 'conflicts with replay'),
   ]),
   fault(113, 'a database is created from the template to which the agent connects, while commits wait', [
-    test('suites/reports/cases/04-template-locked.ts', 'when the standby is lost'),
-    test('suites/reports/cases/04-create-database.ts', 'databases are created in sync mode'),
+    test('suites/agent/incidents/cases/04-template-locked.ts', 'when the standby is lost'),
+    test('suites/agent/incidents/cases/04-create-database.ts', 'databases are created in sync mode'),
   ]),
   fault(114, 'a role or a database has other transaction defaults', [
-    test('suites/reports/cases/05-default-transaction.ts', 'read-only and deferrable by default'),
-    test('suites/reports/cases/05-serializable.ts', 'the standby is promoted'),
+    test('suites/agent/incidents/cases/05-default-transaction.ts', 'read-only and deferrable by default'),
+    test('suites/agent/incidents/cases/05-serializable.ts', 'the standby is promoted'),
   ]),
   fault(115, 'the server’s messages are in another language', [
-    test('suites/reports/cases/09-language.ts', 'are understood'),
+    test('suites/agent/incidents/cases/09-language.ts', 'are understood'),
   ]),
 ];
 
 const toolFaults: readonly Fault[] = [
   fault(116, 'initdb of one release enables checksums, and that of another does not', [
-    test('suites/reports/cases/42-checksums.ts', 'have checksums'),
+    test('suites/agent/incidents/cases/42-checksums.ts', 'have checksums'),
   ]),
   fault(117, 'a load balancer checks with HEAD or OPTIONS', [
-    test('suites/reports/cases/43-head-and-options.ts', 'HEAD and OPTIONS'),
+    test('suites/agent/incidents/cases/43-head-and-options.ts', 'HEAD and OPTIONS'),
   ]),
   fault(118, 'a rewind copies the replication slots of the primary', [
-    test('suites/reports/cases/44-slots-and-rewind.ts', 'a rewound standby'),
+    test('suites/agent/incidents/cases/44-slots-and-rewind.ts', 'a rewound standby'),
   ]),
   fault(119, 'the status is read while commits wait', [
-    test('suites/reports/cases/50-status-while-commits-wait.ts', 'while commits wait'),
+    test('suites/agent/incidents/cases/50-status-while-commits-wait.ts', 'while commits wait'),
   ]),
   fault(120, 'the status is read without a primary', [
-    test('suites/reports/cases/51-status-without-primary.ts', 'without a primary'),
+    test('suites/agent/incidents/cases/51-status-without-primary.ts', 'without a primary'),
   ]),
   fault(121, 'a server has failed or is banned, and needs a remedy', [
-    test('suites/reports/cases/52-advice-for-failures.ts', 'no remedy points to itself'),
+    test('suites/agent/incidents/cases/52-advice-for-failures.ts', 'no remedy points to itself'),
   ]),
   fault(122, 'the CIB still shows a former primary as promoted', [
-    test('suites/reports/cases/53-unstandby.ts', 'is not taken for promoted'),
+    test('suites/agent/incidents/cases/53-unstandby.ts', 'is not taken for promoted'),
   ]),
   fault(123, 'an administrator must choose between two histories', [
-    test('suites/reports/cases/54-failover-comparison.ts', 'both sides of the choice'),
+    test('suites/agent/incidents/cases/54-failover-comparison.ts', 'both sides of the choice'),
   ]),
   fault(124, 'two histories diverge on one timeline', [
-    test('suites/reports/cases/55-false-figures.ts', 'diverge on one timeline'),
+    test('suites/agent/incidents/cases/55-false-figures.ts', 'diverge on one timeline'),
   ]),
   fault(125, 'crm_mon cuts off an exit reason', [
-    test('suites/reports/cases/56-code-first.ts', 'the code comes first'),
+    test('suites/agent/incidents/cases/56-code-first.ts', 'the code comes first'),
   ]),
   fault(126, 'fencing is disabled with another spelling', [
-    test('suites/reports/cases/57-values-of-pacemaker.ts', 'every value that Pacemaker takes'),
+    test('suites/agent/incidents/cases/57-values-of-pacemaker.ts', 'every value that Pacemaker takes'),
   ]),
   fault(127, 'an administrator checks whether a node can be promoted', [
-    test('suites/reports/cases/58-explain.ts', 'would promote it'),
+    test('suites/agent/incidents/cases/58-explain.ts', 'would promote it'),
   ]),
   fault(128, 'configuration management replaces postgresql.conf', [
-    test('suites/reports/cases/59-lost-includes.ts', 'loses its include lines'),
+    test('suites/agent/incidents/cases/59-lost-includes.ts', 'loses its include lines'),
   ]),
   fault(129, 'a superuser’s job takes every connection of the standby', [
-    test('suites/reports/cases/60-full-standby.ts', 'no free connection'),
+    test('suites/agent/incidents/cases/60-full-standby.ts', 'no free connection'),
   ]),
   fault(130, 'the synchronous standby could not serve the application', [
-    test('suites/reports/cases/61-unfit-standby.ts', 'becomes unfit'),
+    test('suites/agent/incidents/cases/61-unfit-standby.ts', 'becomes unfit'),
   ]),
 ];
 

@@ -14,7 +14,7 @@ if (!statusBlock.test(readFileSync(readme, 'utf8'))) throw new Error('README.md 
 const folder = mkdtempSync(join(tmpdir(), 'cfha-readme-'));
 try {
   const env = { ...process.env, CFHA_SCREENSHOTS: folder };
-  execFileSync(join(root, 'scripts/test'), ['life', '--case', 'page: open pages'], { env, stdio: 'inherit' });
+  execFileSync(join(root, 'scripts/test'), ['lifecycle', '--case', 'page: open pages'], { env, stdio: 'inherit' });
   const status = readFileSync(join(folder, 'failover-after.txt'), 'utf8');
   writeFileSync(
     readme,

@@ -58,7 +58,9 @@ function formatFaultCoverage(answer: FaultCoverage): string {
   if ('drill' in answer) return `drill [\`${answer.drill}\`](../operate/verify.md)`;
   if ('check' in answer) return `check \`${answer.check}\``;
   const link = `[${answer.test.replace('test/', '')}](../../${answer.test})`;
-  return answer.test.startsWith('test/suites/reports/') ? link : `${link}: ${answer.says.replace('${which}', '…')}`;
+  return answer.test.startsWith('test/suites/agent/incidents/')
+    ? link
+    : `${link}: ${answer.says.replace('${which}', '…')}`;
 }
 
 export function formatFaultsPage(): string {

@@ -752,13 +752,13 @@ export const ofAdoption = [
   'RELEASE_UNSAVED',
 ] as const;
 
-/** Findings about other programs: provoked where these are installed (test/suites/reports/cases/30-needrestart.ts). */
+/** Findings about other programs: provoked where these are installed (test/suites/agent/incidents/cases/30-needrestart.ts). */
 export const ofPrograms = ['AUTOMATIC_UPDATES'] as const;
 
 /** Findings about a region that is a site of a pair: provoked in test/suites/sites/region/cases.ts. */
 export const ofSites = ['REGION_FOLLOWS_SITE'] as const;
 
-/** Findings about the role of a node: provoked in test/suites/life/roles/cases.ts. */
+/** Findings about the role of a node: provoked in test/suites/lifecycle/roles/cases.ts. */
 export const ofNodeRoles = ['READER_REFUSED'] as const;
 
 /** Findings about a server with TLS: provoked in test/suites/access/tls.ts. */
@@ -784,8 +784,8 @@ export const ofUpgrade = [
 ] as const;
 
 /**
- * Findings about the content of `postgres.source`: provoked in test/suites/bring/findings.ts and
- * test/suites/production/.
+ * Findings about the content of `postgres.source`: provoked in test/suites/source/findings.ts and
+ * test/suites/data/.
  */
 export const ofSources = [
   'SOURCE_LIBRARY_MISSING',
@@ -803,7 +803,7 @@ export const ofSources = [
 ] as const;
 
 /**
- * Findings about backups: provoked in backup-source-cases.ts and repository-cases.ts of test/suites/production/, an old
+ * Findings about backups: provoked in backup-source-cases.ts and repository-cases.ts of test/suites/data/, an old
  * pgBackRest in a unit test.
  */
 export const ofBackups = [
@@ -827,16 +827,16 @@ export const ofBackups = [
   'PGBACKREST_TOO_OLD',
 ] as const;
 
-/** Findings about a move: provoked in test/unit/bootstrap/source/cutover/ and in the suite cutover. */
+/** Findings about a move: provoked in test/unit/bootstrap/source/cutover/ and in the suite source-cutover. */
 export const ofMoves = ['MOVE_REFUSED', 'SLOTS_UNLIMITED', 'SOURCE_HAS_STANDBYS', 'SOURCE_UNSEEN'] as const;
 
 /** Findings about `--replace`: provoked in replacement.ts. */
 export const ofReplacement = ['REPLACED_IS_MEMBER', 'REPLACED_WITHOUT_PRIMARY'] as const;
 
-/** Findings about a change of the nodes: provoked in the suite life. */
+/** Findings about a change of the nodes: provoked in the suite lifecycle. */
 export const ofNodeChanges = ['NODE_CHANGE_BLOCKED', 'FORMER_ADDRESS_USED'] as const;
 
-/** Findings about what a file leaves out, and about the fence test: provoked in the suite defaults. */
+/** Findings about what a file leaves out, and about the fence test: provoked in the suite bootstrap-defaults. */
 export const ofDefaults = [
   'KEY_MISSING',
   'BACKUP_UNDECIDED',

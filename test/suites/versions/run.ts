@@ -28,11 +28,11 @@ const suites: readonly Played[] = [
   { what: 'new instance, roles, TLS', suite: 'access', options: [] },
   { what: 'OCF API', suite: 'conformance', options: [] },
   { what: 'killed at every step', suite: 'executable', options: [], versions: outermost },
-  { what: 'pg_control, wait events', suite: 'production', options: selectCases('version:') },
+  { what: 'pg_control, wait events', suite: 'data', options: selectCases('version:') },
   { what: 'feed', suite: 'feed', options: selectCases('apply-ddl changes', 'skip shows'), versions: newest },
   {
     what: 'backups',
-    suite: 'production',
+    suite: 'data',
     options: selectCases('prove:', 'check:', 'each kind of DROP', 'after the printed SQL', 'a time after a late'),
     versions: newest,
   },

@@ -4,7 +4,7 @@ import { countCommits, resultsFile } from '../../harness/checkout.ts';
 import { labels, type Label } from '../../harness/suite/entry.ts';
 import { readNumber, readOneOf } from '../../harness/suite/options.ts';
 import { chooseDefaultParts } from './choice.ts';
-import { formerNames, parts, type Part } from './parts.ts';
+import { parts, type Part } from './parts.ts';
 
 const usage = `scripts/test [--fast | --only NAME | --label LABEL | --matrix | --list] [--seed N] [--record]
 scripts/test (--release [--restart] | --full) [--only NAME] [--minutes N | --status]
@@ -91,7 +91,7 @@ const needed: Relation = [
 export function readCommandLine(argv: readonly string[]): Request | string {
   const { values } = parseArgs({ args: [...argv], options });
   if (values.help) return usage;
-  if (values.list) return parts.map((part) => `${part.name.padEnd(20)}${part.title}`).join('\n');
+  if (values.list) return parts.map((part) => `${part.name.padEnd(25)}${part.title}`).join('\n');
   const has = (name: Name): boolean => Boolean(values[name]);
   checkCombination(has);
   const names = [...(values.only ?? []), ...(values.matrix ? ['matrix'] : [])].map((name) => findPart(name).name);
@@ -126,7 +126,7 @@ function chooseParts(extent: Request['extent'], names: readonly string[], seed: 
 }
 
 export function findPart(name: string): Part {
-  const part = parts.find((one) => one.name === (formerNames[name] ?? name));
+  const part = parts.find((one) => one.name === name);
   if (part === undefined) throw new Error(`no part ${name}; scripts/test --list`);
   return part;
 }

@@ -39,7 +39,7 @@ export type Part = Traits &
     args: readonly string[];
   }>;
 
-const programOf = (name: string): string => `test/suites/${name.replace('-', '/')}/run.ts`;
+const programOf = (name: string): string => `test/suites/${name.replaceAll('-', '/')}/run.ts`;
 
 function tool(name: string, title: string, args: readonly string[]): Part {
   return { name, title, kind: 'tool', args, computes: true, inDefaultRun: 'always' };
@@ -54,14 +54,6 @@ const inFastRun = (part: Part, ...fastArgs: readonly string[]): Part => ({ ...pa
 function suite(name: string, title: string, traits: Traits = {}): Part {
   return { name, title, kind: 'suite', args: [programOf(name)], ...traits };
 }
-
-/** What `--only` still accepts for a part that has another name now. */
-export const formerNames: Readonly<Record<string, string>> = {
-  global: 'sites',
-  commands: 'contract-commands',
-  el: 'matrix',
-  releases: 'matrix',
-};
 
 export const parts: readonly Part[] = [
   inFastRun(
@@ -119,7 +111,7 @@ export const parts: readonly Part[] = [
     inDefaultRun: 'in turn',
     timed: true,
   }),
-  suite('endings', 'every ending: two nodes again, and nothing lost', {
+  suite('failover-endings', 'every ending: two nodes again, and nothing lost', {
     testbed: 'test',
     inDefaultRun: 'in turn',
     timed: true,
@@ -129,7 +121,7 @@ export const parts: readonly Part[] = [
     inDefaultRun: 'in turn',
     timed: true,
   }),
-  suite('three', 'three nodes: the loss of any of them, and of a second one when the first is back', {
+  suite('failover-three', 'three nodes: the loss of any of them, and of a second one when the first is back', {
     testbed: 'own',
     inDefaultRun: 'in turn',
   }),
@@ -141,27 +133,35 @@ export const parts: readonly Part[] = [
     ...suite('pair-outages', 'the same on pairs of sites, of which never both acknowledge commits', { testbed: 'own' }),
     args: [programOf('outages-pairs')],
   },
-  suite('aged', 'a busy region that is never rebuilt: the hundredth event ends like the first, and nothing piles up', {
+  suite(
+    'endurance',
+    'a busy region that is never rebuilt: the hundredth event ends like the first, and nothing piles up',
+    {
+      testbed: 'own',
+    },
+  ),
+  suite(
+    'bootstrap-defaults',
+    'a new region is synchronous, encrypted, fenced and backed up; a running one stays as it is',
+    {
+      testbed: 'own',
+    },
+  ),
+  suite('interruptions', 'commands that die at each step, slow recoveries and devices, and the limits of mode sync', {
     testbed: 'own',
   }),
-  suite('defaults', 'a new region is synchronous, encrypted, fenced and backed up; a running one stays as it is', {
+  suite('fencing', 'fencing by IPMI, outlets and libvirt: the manual’s examples, and devices that are wrong or slow', {
     testbed: 'own',
   }),
-  suite('stress', 'commands that die at each step, slow recoveries and devices, and the limits of mode sync', {
+  suite('failover-handover', 'a crashed primary hands over its unsent WAL: nothing is lost, and nothing is rewound', {
     testbed: 'own',
   }),
-  suite('devices', 'fencing by IPMI, outlets and libvirt: the manual’s examples, and devices that are wrong or slow', {
-    testbed: 'own',
-  }),
-  suite('tail', 'a crashed primary hands over its unsent WAL: nothing is lost, and nothing is rewound', {
-    testbed: 'own',
-  }),
-  suite('life', 'the life of a region: nodes come and go, readers, backups off site, a stop and an end', {
+  suite('lifecycle', 'the life of a region: nodes come and go, readers, backups off site, a stop and an end', {
     testbed: 'test-sync',
     inDefaultRun: 'in turn',
     timed: true,
   }),
-  suite('team', 'two administrators with two folders; seeded journeys through the features together', {
+  suite('bootstrap-apply', 'two administrators with two folders; seeded journeys through the features together', {
     testbed: 'own',
   }),
   suite('bootstrap', 'cfha bootstrap: from bare servers, interrupted, repeated, refused', {
@@ -173,7 +173,7 @@ export const parts: readonly Part[] = [
     inDefaultRun: 'in turn',
     timed: true,
   }),
-  suite('fast', 'the watcher and the short timeouts: failures are answered early, and nothing else is', {
+  suite('watcher', 'the watcher and the short timeouts: failures are answered early, and nothing else is', {
     testbed: 'test-sync',
     timed: true,
   }),
@@ -187,18 +187,18 @@ export const parts: readonly Part[] = [
   }),
   suite('newest', 'Debian unstable with the newest PostgreSQL, uutils and sudo-rs', { testbed: 'own' }),
   suite('docs', 'the commands of getting started and of the recovery pages, as printed', { testbed: 'own' }),
-  suite('reports', 'what broke other tools: each report is played against cfha', { timed: true }),
-  suite('reports-regions', 'the same for the reports that need a region', {
+  suite('agent-incidents', 'what broke other tools: each report is played against cfha', { timed: true }),
+  suite('agent-incidents-regions', 'the same for the reports that need a region', {
     testbed: 'test',
     timed: true,
   }),
-  suite('production', 'the commands that handle data, on a production database with PostgreSQL 13, 15 and 18', {
+  suite('data', 'the commands that handle data, on a production database with PostgreSQL 13, 15 and 18', {
     inDefaultRun: 'always',
   }),
   suite('contract-stored', 'the files, records and backups of each release open with today’s code', {
     inDefaultRun: 'always',
   }),
-  suite('stores', 'one table of rules for the built-in backups, the repository, pgBackRest and Barman'),
+  suite('backup-stores', 'one table of rules for the built-in backups, the repository, pgBackRest and Barman'),
   suite('backup', 'cfha backup with real servers: restores across failovers, damage, pgBackRest, Barman'),
   suite('wal', 'the WAL archive with real servers: faults, two primaries, pruning'),
   suite('feed', 'cfha feed with real servers: two regions, a global database, a failover'),
@@ -207,24 +207,32 @@ export const parts: readonly Part[] = [
     'the evidence about a former primary, against PostgreSQL’s own word on random histories; rejoins killed anywhere',
   ),
   suite('executable', 'the executable on real servers, killed at every step'),
-  suite('cutover', 'a region is built while its old server works, and takes over, killed at every step', {
+  suite('source-cutover', 'a region is built while its old server works, and takes over, killed at every step', {
     testbed: 'own',
   }),
-  suite('applications', 'Debian’s Redmine and Zabbix move in as the manual says, and see no error from planned work', {
-    testbed: 'own',
-  }),
+  suite(
+    'source-applications',
+    'Debian’s Redmine and Zabbix move in as the manual says, and see no error from planned work',
+    {
+      testbed: 'own',
+    },
+  ),
   suite('jobs', 'backups, maintenance, scans and poolers of a region file, on the testbed', { testbed: 'test' }),
-  suite('daytwo', 'status, checks, alerts, history, events and reports in provoked states; balancers and clients', {
+  suite('status', 'status, checks, alerts, history, events and reports in provoked states; balancers and clients', {
     testbed: 'test',
     timed: true,
   }),
-  suite('stock-clients', 'libpq, JDBC, node-postgres and Rails with default settings, through each kind of failover', {
-    testbed: 'own',
-    timed: true,
-  }),
+  suite(
+    'failover-clients',
+    'libpq, JDBC, node-postgres and Rails with default settings, through each kind of failover',
+    {
+      testbed: 'own',
+      timed: true,
+    },
+  ),
   suite('testbed', 'the testbed behaves as servers do', { testbed: 'own' }),
   suite(
-    'takeover',
+    'failover-promotion',
     'a change of the primary with real servers: long transactions, counters, the cache, the clients of drills',
   ),
   suite(
@@ -232,14 +240,14 @@ export const parts: readonly Part[] = [
     'cfha maintain-tables and cfha scan with real servers: bloat, the governor, kills, changed bytes',
   ),
   suite('manageiq', 'cfha feed with tables and migrations in the shapes of ManageIQ'),
-  suite('bring', 'databases of other major versions become those of a region'),
+  suite('source', 'databases of other major versions become those of a region'),
   suite('access', 'access rules, roles and databases of a region file on a real server'),
   suite('inputs', 'files and options as people write them, against the programs that read them'),
-  suite('outside', 'what cfha assumes about pcs, resource agents, fence agents and systemd, against these programs'),
+  suite('stack', 'what cfha assumes about pcs, resource agents, fence agents and systemd, against these programs'),
   suite('differential', 'upstream’s agent and ours, side by side'),
   suite('conformance', 'the sentences of the OCF resource agent API'),
   suite('ocft', 'upstream’s own tests (ocft, ocf-tester, schemas) against our agent'),
-  suite('life-page', 'the status page of cfha serve and the report of cfha verify, in Chromium'),
+  suite('status-page', 'the status page of cfha serve and the report of cfha verify, in Chromium'),
   suite('health', 'cfha serve with real servers and HAProxy: roles, freezes, lag, load'),
   suite(
     'hostile',
@@ -256,18 +264,22 @@ export const parts: readonly Part[] = [
   }),
   suite('ansible', 'the Ansible role cfha, and the role ha_cluster beside it', { testbed: 'test' }),
   suite('saturation', 'a saturated server is not a dead one', { testbed: 'test' }),
-  suite('cron', 'a pair of sites with the reference’s cron job, and with an ssh user who may only run sudo cfha', {
-    testbed: 'own',
-  }),
+  suite(
+    'sites-cron',
+    'a pair of sites with the reference’s cron job, and with an ssh user who may only run sudo cfha',
+    {
+      testbed: 'own',
+    },
+  ),
   suite('contract-plans', 'with --plan, a command names its work and writes nothing'),
-  suite('outside-regions', 'Debian 13: hardened servers, awkward names, refused files, a changed fence device', {
+  suite('stack-regions', 'Debian 13: hardened servers, awkward names, refused files, a changed fence device', {
     testbed: 'own',
   }),
   suite('feed-regions', 'cfha feed on the testbed: nine role changes, cuts, conflicts, the limit of WAL', {
     testbed: 'own',
   }),
   suite('newcomer', 'the README’s commands on bare Debian 12 and 13; first steps that fail', { testbed: 'own' }),
-  suite('bring-regions', 'cfha bootstrap on the testbed: 10 GB of PostgreSQL 13 become a region of 17, both ways', {
+  suite('source-regions', 'cfha bootstrap on the testbed: 10 GB of PostgreSQL 13 become a region of 17, both ways', {
     testbed: 'own',
     alone: true,
   }),

@@ -22,7 +22,7 @@ export type Outcome = Readonly<{
   share?: number;
 }>;
 
-/** The longest case, the saturation of `fast`, prints nothing for an hour. */
+/** The longest case, the saturation of `watcher`, prints nothing for an hour. */
 const silentMinutes = 80;
 
 /** The last lines of a part that has failed outside its tests. */

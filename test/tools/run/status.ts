@@ -13,7 +13,7 @@ function formatTotal(cases: readonly Listed[]): string {
 export function formatStatus(all: readonly Listed[]): string {
   const unpassed = all.flatMap(({ last }) => last ?? []).filter(({ verdict }) => verdict !== 'passed');
   return [
-    ...makeJobs(all).map(({ part, cases }) => `${part.name.padEnd(20)}${formatTotal(cases)}`),
+    ...makeJobs(all).map(({ part, cases }) => `${part.name.padEnd(25)}${formatTotal(cases)}`),
     ...unpassed.map((one) => `${one.verdict} at ${one.commit} with --seed ${one.seed}: ${one.part}: ${one.name}`),
     `All: ${formatTotal(all)}`,
   ].join('\n');

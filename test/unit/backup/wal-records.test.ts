@@ -1,4 +1,4 @@
-// The suite production reads real WAL. These pages have what a server writes only in a crash.
+// The suite `data` reads real WAL. These pages have what a server writes only in a crash.
 import { expect, it } from '@jest/globals';
 import { createBackwardReader } from '../../../backup/table/search/wal-records.ts';
 

@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals';
 import { formatSupportPage } from '../../../scripts/pages/support.ts';
 
-const passed = { part: 'devices', name: 'libvirt: a cut', verdict: 'passed' } as const;
+const passed = { part: 'fencing', name: 'libvirt: a cut', verdict: 'passed' } as const;
 const readProof = (page: string) => /\| libvirt \| ([^|]+) \|/.exec(page)?.[1];
 
 it.each([

@@ -5,7 +5,7 @@ import { faultGroups } from '../../../scripts/faults.ts';
 import { regionDrills } from '../../../verify/region/drills/order.ts';
 import { statusCodes } from '../../../meta/status/codes.ts';
 import { inspectionCodes } from '../../../meta/status/inspection.ts';
-import { numbers } from '../../suites/reports/numbers.ts';
+import { numbers } from '../../suites/agent/incidents/numbers.ts';
 import { root } from '../../harness/checkout.ts';
 
 const faults = Object.values(faultGroups).flat();

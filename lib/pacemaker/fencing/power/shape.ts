@@ -12,7 +12,7 @@ import type { FenceSetup } from '../setup.ts';
  */
 export type Shape = 'machines' | 'board' | 'outlets';
 
-// `cfha init` and the checks of a saved CIB have no agent to ask. The suite `outside` compares the boards with the
+// `cfha init` and the checks of a saved CIB have no agent to ask. The suite `stack` compares the boards with the
 // agents' metadata.
 const boards = /^fence_(alom|amt(_ws)?|drac|idrac|ilo\d?(_ssh)?|ilo_mp|imm|ipmilan(plus)?|redfish|rsa|rsb)$/;
 const outlets =

@@ -1,4 +1,4 @@
-// cfha backup restore-table with each backup tool, its refusals and its interruptions. The suite production has the
+// cfha backup restore-table with each backup tool, its refusals and its interruptions. The suite `data` has the
 // kinds of tables.
 import assert from 'node:assert/strict';
 import { existsSync, truncateSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// The suite `outside` compares the calls with those of the real fencer. These are the cases that it cannot show.
+// The suite `stack` compares the calls with those of the real fencer. These are the cases that it cannot show.
 import { expect, it } from '@jest/globals';
 import type { Values } from '../../../../lib/pacemaker/cib/element.ts';
 import { formatAgentInput } from '../../../../lib/pacemaker/fencing/agent-call.ts';
