@@ -13,6 +13,7 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import type { TransactionNotes, TransactionOptions } from '../../lib/postgres/transactions/long.ts';
 import { createDryRunStep } from './major.ts';
+import { refuseOldHosts } from './old-hosts.ts';
 import { planProcedure, type ProcedureRequest } from './plan.ts';
 import { describeUpgradePause } from './poolers.ts';
 import { listRemainingSteps, runRemainingSteps, UndoneError, type ProcedurePlan } from './procedure.ts';
@@ -69,6 +70,7 @@ export async function performProcedure(
   const startMs = timeOfDayMs();
   const propose = async (): Promise<Proposal> => {
     if (!('release' in lock)) throw new OperationalError(describeLockFailure(lock));
+    await refuseOldHosts(region.hosts, nodes);
     return target.propose(region, { startMs, fail });
   };
   const plan = () => propose().catch((error: unknown) => refuse(error, fail));

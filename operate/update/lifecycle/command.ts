@@ -14,6 +14,7 @@ import { createFailureReporter, createReporter, identifyLosses, type Report } fr
 import { connectHosts, selectConnectionMode } from '../../../lib/host/connections.ts';
 import { cleanLine } from '../../../lib/host/foreign-text.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
+import { refuseOldHosts } from '../old-hosts.ts';
 import type { Planner, StepPlan } from './plan.ts';
 import { findSilentNodes } from './survey.ts';
 
@@ -35,6 +36,7 @@ export async function lifecycleCommand(
   const plan = async (): Promise<Proposal> => {
     if (!('release' in lock)) return { refused: describeLockFailure(lock) };
     try {
+      await refuseOldHosts(hosts, present);
       const planned = await planner({ spec, hosts, report, present, silent });
       return 'steps' in planned ? propose(planned, createFailureReporter(options.json, terminal)) : planned;
     } catch (error) {

@@ -76,7 +76,8 @@ export async function refuseOlderRelease(stage: Stage, { deb }: Packages): Promi
   const before = await describeNodes();
   await whileUndisturbed(stage, 'the refused commands', async () => {
     for (const command of ['upgrade-cfha', 'apply']) assert.match(await call(command), /CFHA_TOO_OLD/);
-    for (const command of ['update', 'stop', 'switchover']) await call(command);
+    for (const command of ['update', 'stop']) assert.match(await call(command), /nothing was changed/i);
+    await call('switchover');
     copyTo(stage, node, deb);
     await expectRefusal(node, ['dpkg', '-i', '/root/cfha.deb']);
   });

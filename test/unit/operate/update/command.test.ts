@@ -86,3 +86,14 @@ it.each([
 ])('the consent to "%s" lets "%s" run %d times', async (shown, present, runs) => {
   expect(await update({}, ['db1', 'db1'], [shown, present])).toMatchObject({ runs });
 });
+
+it('refuses a host with a release before 1.3.0, before it plans', async () => {
+  planProcedure.mockClear();
+  const stdout = 'cfha 1.2.0 (commit 957c2732442e, state format 1, Node v26.0.0)\n';
+  const spy = jest.spyOn(hosts, 'run').mockResolvedValue({ code: 0, stdout, stderr: '' });
+  await update({ yes: true }, ['db1']);
+  spy.mockRestore();
+  expect(JSON.stringify(events)).toMatch(/db1: the installed cfha 1\.2\.0 .* is too old/);
+  expect(planProcedure).not.toHaveBeenCalled();
+  expect(run).not.toHaveBeenCalled();
+});
