@@ -10,10 +10,7 @@ export const lagLimits = {
   statusWarning: 256 * megabyte,
   /** The default of `cfha check lag --warning`: a failover would lose more than one segment. */
   checkWarning: 16 * megabyte,
-  /**
-   * The default of `cfha check lag --critical`, and the check `REPLAY` of `cfha verify`: a failover would lose many
-   * segments.
-   */
+  /** The default of `cfha check lag --critical`: a failover would lose many segments. */
   checkCritical: 256 * megabyte,
   /** The default of `maintenance.max_lag_mb`: below `statusWarning`, so that maintenance causes no alert. */
   maintenance: 128 * megabyte,
@@ -32,7 +29,7 @@ export const lagLimits = {
   upgrade: 16 * megabyte,
   /** `cfha cutover` refuses a greater lag, because its replay would be downtime. */
   cutover: 256 * megabyte,
-  /** The check `LAG` of `cfha verify`: a failover to the other site would lose a whole segment. */
+  /** `STANDBY_LAGGING` of `cfha verify` for a pair: a failover to the other site would lose a whole segment. */
   siteCheck: 16 * megabyte,
   /** The default of `postgres.replication.max_lag`: no standby is promoted unasked if it is known to lack more. */
   asynchronousLoss: 16 * megabyte,

@@ -18,6 +18,7 @@ export const equalSettings = [
   'hot_standby',
   'wal_log_hints',
   'port',
+  'ssl',
   'shared_buffers',
   'max_replication_slots',
   'wal_keep_size',

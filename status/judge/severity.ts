@@ -22,6 +22,7 @@ const raisedSeverities: ReadonlyMap<string, Severity> = new Map<ProblemCode | Wa
   ['READER_UNFIT', 'critical'],
   ['REPLAY_SLOW', 'critical'],
   ['REPLICATION_REFUSED', 'critical'],
+  ['STANDBY_LAGGING', 'critical'],
   ['CERTIFICATE_EXPIRES', 'warning'],
   ['DISK_NEARLY_FULL', 'warning'],
   ['FEED_REPAIR_FAILING', 'warning'],
@@ -29,7 +30,6 @@ const raisedSeverities: ReadonlyMap<string, Severity> = new Map<ProblemCode | Wa
   ['FEED_STOPPED', 'warning'],
   ['RESTART_PENDING', 'warning'],
   ['SLOT_LOST', 'warning'],
-  ['STANDBY_LAGGING', 'warning'],
 ]);
 
 function rateFinding(finding: AnyFinding, effect: Effect): Severity {

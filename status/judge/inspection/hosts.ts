@@ -97,7 +97,11 @@ export function findVipOnWrongDevice({ hosts = [], cib, view: { vip } }: Inspect
   const used = host.interfaces.find(({ addresses }) =>
     addresses.some((one) => isSameAddress(one.address, vip.address)),
   );
-  if (own === undefined || used === undefined || used === own) return [];
+  if (used === undefined) {
+    const says = `Pacemaker runs ${vip.id} on ${host.node}, but that node lacks the address ${vip.address}`;
+    return [{ code: 'VIP_ELSEWHERE', node: host.node, says, todo: act(`pcs resource restart ${vip.id}`) }];
+  }
+  if (own === undefined || used === own) return [];
   const isVirtual = (address: string): boolean =>
     cib.primitives.some((one) => isSameAddress(getVipAddress(one), address));
   if (

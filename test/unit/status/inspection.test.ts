@@ -133,6 +133,8 @@ const critical: readonly (readonly [code: string, of: InspectionFacts])[] = [
       ],
     }),
   ],
+  ['VIP_ELSEWHERE', two({ interfaces: [{ device: 'eth0', addresses: [{ address: '10.77.0.11', prefix: 24 }] }] })],
+  ['SETTINGS_DIFFER', two({ server: aServer(withSettings({ ssl: 'on' })) })],
   ['FORMER_PRIMARY_LOCKED', two({}, { files: { ...someFiles, hasLock: true } })],
   ['SETTINGS_UNFIT', both(withSettings({ wal_level: 'minimal' }))],
   ['SETTINGS_UNFIT', both(withSettings({ hot_standby: 'off' }))],
