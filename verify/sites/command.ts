@@ -66,7 +66,8 @@ export async function verifyPairCommand(options: VerifyPairCommandOptions, termi
     return 0;
   }
   const drills = selectDrills(pairDrills, options.only);
-  if ('unknown' in drills) return printRefusal(terminal, `there is no drill ${drills.unknown}: run cfha verify --list`);
+  if ('unknown' in drills)
+    return printRefusal(terminal, `there is no drill ${drills.unknown}: --list names the drills`);
   const pair = options.pair ?? readPairHost(options, terminal, false);
   if (pair === undefined) return 2;
   if (hasRegion(pair.spec))

@@ -74,7 +74,7 @@ async function runPairDrills(
   log('-- restoring the state before the drills');
   const isDropped = await dropDrillSchema(writeTargets);
   const changed = [
-    ...(isDropped ? [] : ['the schema cfha_verify was not dropped: run cfha verify --undo']),
+    ...(isDropped ? [] : ['the schema cfha_verify was not dropped: run this command again with --undo']),
     ...listStateDifferences(before, await readPairInventory(hosts)),
   ];
   return { ...checked, drills: results, changed, endedMs: timeOfDayMs() };

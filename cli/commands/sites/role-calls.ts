@@ -1,5 +1,5 @@
 // The site's end of `cfha switchover`, `failover`, `confirm-off` and `rejoin` from another host. The other site sends
-// `rejoin` too. A site that is not upgraded yet understands the same words.
+// `rejoin` too. A site that is not upgraded yet understands these words, except the newer options.
 import { declareCommand, type Command } from '../../declaration.ts';
 import { lossOptions, transactionOptions } from '../../options/shared.ts';
 import { siteChangeOptions } from './config-option.ts';

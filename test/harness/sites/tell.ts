@@ -22,8 +22,9 @@ export async function untilProtected(pair: Pair, node: string): Promise<string> 
 
 /** The first site becomes a standby, and then the primary again. */
 export async function failBack(pair: Pair): Promise<void> {
-  // The site may run the last release, so these functions call its end of the relay.
-  pair.say(await cfha(pair, 'db1', 'rejoin --accept-loss --yes'));
+  // The site may run the last release, so these functions call its end of the relay. That one lacks the option.
+  const isReleased = (await pair.sh('db1', 'cfha --version')).startsWith('cfha 1.3.0 ');
+  pair.say(await cfha(pair, 'db1', isReleased ? 'rejoin --yes' : 'rejoin --accept-loss --yes'));
   await untilStandby(pair, 'db1');
   await backToFirst(pair);
 }
