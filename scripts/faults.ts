@@ -408,7 +408,7 @@ const directoryFaults: readonly Fault[] = [
 const recoveryFaults: readonly Fault[] = [
   fault(99, 'the archive has the history of a foreign timeline', [
     test('suites/agent/incidents/cases/06-foreign-history.ts', 'foreign timeline in the archive'),
-    test('unit/wal/archive-contents/histories.test.ts', 'does not get a timeline'),
+    test('unit/backup/wal/archive-contents/histories.test.ts', 'does not get a timeline'),
   ]),
   fault(100, 'restore_command hangs during a failover or a start', [
     test('suites/agent/incidents/cases/11-silent-archive.ts', 'holds up neither'),
@@ -437,7 +437,7 @@ const primaryRoleFaults: readonly Fault[] = [
     test('suites/agent/incidents/cases/01-server-runs-at-probe.ts', 'a unit starts the former primary’s server'),
   ]),
   fault(105, 'an old recovery target promotes the standby', [
-    check('SETTING_OUTRANKS'),
+    check('SETTINGS_OVERRULED'),
     test('suites/agent/incidents/cases/03-recovery-target.ts', 'is left in postgresql.auto.conf'),
     test('suites/agent/incidents/cases/03-target-outranked.ts', 'recovery_target_action promote'),
   ]),
@@ -460,7 +460,7 @@ const primaryRoleFaults: readonly Fault[] = [
 
 const settingFaults: readonly Fault[] = [
   fault(110, 'postgresql.auto.conf or a later line overrides the agent’s settings', [
-    check('SETTING_OUTRANKS'),
+    check('SETTINGS_OVERRULED'),
     test('suites/agent/incidents/cases/12-settings-outranked.ts', 'alter system on a standby'),
     test('suites/differential/scenarios/settings.ts', 'D61'),
   ]),

@@ -42,6 +42,6 @@ test.each(tests)('$test has: $says', ({ test: file, says }) => {
 test('each report has a fault in this list, and a row in docs/internals/developer-guide.md', () => {
   const page = readFileSync(join(root, 'docs/internals/developer-guide.md'), 'utf8');
   const inRows = (page.match(/(?<=^\| )\d[\d, ]+/gm) ?? []).flatMap((cell) => cell.split(',').map(Number));
-  const inFaults = tests.map(({ test: file }) => Number(/reports\/cases\/(\d+)/.exec(file)?.[1]));
+  const inFaults = tests.map(({ test: file }) => Number(/incidents\/cases\/(\d+)/.exec(file)?.[1]));
   expect(numbers.filter((n) => !inRows.includes(n) || !inFaults.includes(n))).toEqual([]);
 });

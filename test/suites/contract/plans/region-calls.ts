@@ -35,7 +35,7 @@ export const regionCalls: readonly (readonly [line: string, cib: string])[] = [
   ['failover --to db1 --accept-loss all', withoutPrimary('down')],
   ['confirm-off db2', withoutPrimary('member')],
   ['rejoin db2 --clone', stopped],
-  ['unlock db2 --accept-loss 8', stoppedWith('postgresql-evidence', 'diverged 8')],
+  ['unlock db2 --accept-loss 8', stoppedWith('postgresql-evidence', 'diverged 8 1 0/3000000 0/3000008')],
   ['cleanup', stoppedWith('fail-count-postgresql#start_0', '1')],
   ['standby db1', healthyCib],
   ['unstandby db2', stoppedWith('standby', 'on')],
