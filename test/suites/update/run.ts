@@ -186,7 +186,8 @@ async function linkWal(stage: Stage): Promise<void> {
 
 const cases: readonly RegionCase[] = [
   {
-    level: 'full',
+    level: 'release',
+    covers: ['update'],
     from: 'bootstrapped',
     name: 'rolling: a failed command stops the update, and the next run reboots both nodes without a loss',
     play: updateNodes,

@@ -35,7 +35,7 @@ export const equal: readonly Equal[] = [
     why: 'no number is larger than an unknown timeline, and an unknown timeline is larger than none',
   },
   {
-    file: 'sites/rules/pair-status.ts',
+    file: 'sites/rules/loss/lag.ts',
     code: 'return written > received ? written - received : 0n;',
     change: 'written > received -> written >= received',
     why: 'the difference of equal positions is 0',

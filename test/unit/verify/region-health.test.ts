@@ -13,7 +13,7 @@ function createSlowHosts(story: string[]): Hosts {
     const { program } = called(argv);
     if (program === 'cibadmin') return answer(recorded);
     if (program === 'date') return answer('1');
-    const event = program === 'verify-node' ? 'facts' : 'observation';
+    const event = program === 'inspect-node' ? 'facts' : 'observation';
     const isMissed = story.length === 0 || event === 'facts';
     if (node === 'db2') story.push(event);
     if (node === 'db2' && isMissed) return answer('', 255);

@@ -17,7 +17,7 @@ const problems = [
     .filter(({ level, part }) => level === 'default' && part.inDefaultRun !== 'always')
     .map(({ name, part }) => `the default run may leave out ${part.name}, which has the default case "${name}"`),
   ...findCoverageProblems(commands, cases),
-  ...findPlanProblems(listCommands(program), cases),
+  ...findPlanProblems(listCommands(omitHidden(program)), cases),
 ];
 
 problems.forEach(say);

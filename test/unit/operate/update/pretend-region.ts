@@ -22,7 +22,7 @@ export const dataAnswers = new Map<string, unknown>([
   ['has-directory', true],
   ['archive-usable', true],
   ['paths-exist', [false]],
-  ['node-files', null],
+  ['node-files', undefined],
   ...['write-record', 'use-backup-settings', 'discard-failed-restore'].map((name) => [name, undefined] as const),
   ...['swap-region-data', 'upgrade-files', 'settle-upgrade', 'require-room'].map((name) => [name, undefined] as const),
 ]);

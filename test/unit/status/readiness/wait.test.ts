@@ -69,7 +69,7 @@ describe('the advice to wait', () => {
 
   it('is written in one file only, and worded in another', () => {
     const root = join(import.meta.dirname, '../../../..');
-    const files = globSync('{status,watcher}/**/*.ts', { cwd: root });
+    const files = globSync('{status,watcher}/**/*.ts', { cwd: root, exclude: ['status/{history,explain,serve}/**'] });
     const waiting = files.filter((file) =>
       /(['`]|[;:,] (or |then )?)wait(:|;| for| until)|kind: 'wait',/i.test(
         readFileSync(join(root, file), 'utf8').replaceAll(/^\s*(\/?\*|\/\/).*|, wait: \w+ \}/gm, ''),

@@ -130,7 +130,7 @@ const byHand = [
 it('are read in one place', () => {
   // A fence agent's own options are no values of Pacemaker's; the agent's parameters are read as ocf_is_true does.
   const exempt = ['lib/pacemaker/cib/values.ts', 'bootstrap/preflight/findings/fencing/devices.ts'];
-  const all = ['agent', 'bootstrap', 'cli', 'init', 'lib', 'region', 'serve', 'verify'].flatMap(sources);
+  const all = ['agent', 'bootstrap', 'cli', 'lib', 'region', 'status/serve', 'verify'].flatMap(sources);
   const found = all.filter(
     (file) => !exempt.includes(file) && byHand.some((way) => way.test(readFileSync(join(root, file), 'utf8'))),
   );
