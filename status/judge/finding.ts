@@ -61,7 +61,7 @@ export function downgradeToWarning({ node, says, todo }: Problem, code: WarningC
   return { code, node, says, todo };
 }
 
-/** A fault that several conditions find is told once. Each code and node stays, so no answer depends on the words. */
+/** A fault that several conditions find is reported once. Each code and node stays, so no answer depends on words. */
 export function removeRepeatedFindings<
   T extends Readonly<{ code: string; node?: string | null | undefined; says: string }>,
 >(findings: readonly T[]): readonly T[] {

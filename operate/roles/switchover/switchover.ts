@@ -34,7 +34,7 @@ import { constraintId, demotesToStandby, nextSwitchoverStep, targetConstraintId 
 type SwitchoverRequest = {
   /** The node to promote; undefined for the only standby. */
   readonly to: string | undefined;
-  /** True to go on although the target is damaged or unfit, a slot stays behind, or the shutdown is delayed. */
+  /** True to continue although the target is damaged or unfit, a slot stays behind, or the shutdown is delayed. */
   readonly force: boolean;
   /** What would delay the shutdown of the primary. */
   readonly blockers: readonly string[];

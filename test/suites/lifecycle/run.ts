@@ -7,7 +7,7 @@ import { firstRegion } from './init/first-region.ts';
 import { journey } from './journey/cases.ts';
 import { nodeCases } from './nodes/cases.ts';
 import { newReleaseCase } from './nodes/new-release.ts';
-import { pageDuringFailover } from '../status/page/failover.ts';
+import { pageDuringFailover } from './status-page.ts';
 import { roleCases } from './roles/cases.ts';
 import { offSiteCase } from './off-site/case.ts';
 

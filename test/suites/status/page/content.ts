@@ -11,7 +11,7 @@ import {
   saveScreenshot,
   untilShown,
   untilVerdict,
-} from './browser.ts';
+} from '../../../harness/health/browser.ts';
 import { pageCase, type Desk } from './desk.ts';
 import { jobResult, recordOf, synchronous } from './records.ts';
 

@@ -15,7 +15,7 @@ import { copied, start } from '../../../harness/postgres/instance.ts';
 import { isEnclosed } from '../../../harness/postgres/rig.ts';
 import type { Case } from '../../../harness/suite/case.ts';
 import type { Level } from '../../../harness/suite/entry.ts';
-import { openPage, untilVerdict } from './browser.ts';
+import { openPage, untilVerdict } from '../../../harness/health/browser.ts';
 import { recordOf } from './records.ts';
 
 export type World = Readonly<{ site: Site; browser: Promise<Browser> }>;

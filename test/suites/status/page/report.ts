@@ -4,7 +4,7 @@ import type { DrillResult } from '../../../../verify/drills/result.ts';
 import { createRegionPage, formatHtmlReport } from '../../../../verify/report/html.ts';
 import type { Case } from '../../../harness/suite/case.ts';
 import { crash, played, refused, someFindings } from '../../../unit/verify/report/pretend-drills.ts';
-import { desktop, expectTidy, openPage, phone, saveScreenshot } from './browser.ts';
+import { desktop, expectTidy, openPage, phone, saveScreenshot } from '../../../harness/health/browser.ts';
 import type { World } from './desk.ts';
 
 const { beganMs } = played;

@@ -3,7 +3,7 @@ import type { Browser } from 'playwright-core';
 import { endSite, makeSite } from '../../../harness/health/site.ts';
 import { onServers } from '../../../harness/suite/on-servers.ts';
 import { runSuite } from '../../../harness/suite/suite.ts';
-import { browserPackages, launchBrowser } from './browser.ts';
+import { browserPackages, launchBrowser } from '../../../harness/health/browser.ts';
 import { content } from './content.ts';
 import type { World } from './desk.ts';
 import { report } from './report.ts';

@@ -3,7 +3,14 @@ import assert from 'node:assert/strict';
 import type { Page } from 'playwright-core';
 import { stop } from '../../../harness/postgres/instance.ts';
 import { waitUntil } from '../../../harness/waiting.ts';
-import { hasGreen, openPage, saveScreenshot, untilOutOfDate, untilShown, untilVerdict } from './browser.ts';
+import {
+  hasGreen,
+  openPage,
+  saveScreenshot,
+  untilOutOfDate,
+  untilShown,
+  untilVerdict,
+} from '../../../harness/health/browser.ts';
 import { pageCase, startEndpoint } from './desk.ts';
 import { recordOf } from './records.ts';
 

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { chmodSync } from 'node:fs';
 import type { Browser } from 'playwright-core';
-import { quoted } from '../../../../lib/host/processes/shell.ts';
-import { dropPackets, perform } from '../../../harness/outages/fault.ts';
-import { monitoredCase, type Monitored } from '../../../harness/region/kinds/monitored.ts';
-import { installPackages } from '../../../harness/suite/debian-packages.ts';
-import type { RegionCase } from '../../../harness/suite/on-testbed.ts';
-import { addressOf, switchAddress } from '../../../harness/testbed/layout.ts';
-import { commandOfAdmin } from '../../../harness/testbed/node.ts';
+import { quoted } from '../../../lib/host/processes/shell.ts';
+import { dropPackets, perform } from '../../harness/outages/fault.ts';
+import { monitoredCase, type Monitored } from '../../harness/region/kinds/monitored.ts';
+import { installPackages } from '../../harness/suite/debian-packages.ts';
+import type { RegionCase } from '../../harness/suite/on-testbed.ts';
+import { addressOf, switchAddress } from '../../harness/testbed/layout.ts';
+import { commandOfAdmin } from '../../harness/testbed/node.ts';
 import {
   browserPackages,
   chromiumPath,
@@ -21,7 +21,7 @@ import {
   untilOutOfDate,
   untilShown,
   untilVerdict,
-} from './browser.ts';
+} from '../../harness/health/browser.ts';
 
 function launchOnAdminHost(region: Monitored): Promise<Browser> {
   installPackages(browserPackages);
