@@ -42,7 +42,7 @@ export function buildSiteJobsGoal(context: PairContext): Goal {
 }
 
 function reportsBackup({ status }: MemberFacts): boolean {
-  const { data = [] } = jobsTopic.schema.safeParse(getOwn(status?.evidence?.measurements, jobsTopic.name)?.value);
+  const { data = [] } = jobsTopic.schema.safeParse(getOwn(status?.evidence.measurements, jobsTopic.name)?.value);
   return (findNewestJobResult(data, 'backup')?.succeededAt ?? 0) > 0;
 }
 

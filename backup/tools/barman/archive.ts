@@ -49,7 +49,7 @@ async function readWalFile<T>(barman: Barman, name: string, take: ContentReader<
   const header = parseWalHeader(start);
   if (header !== undefined) return await take(requireSize(readDecompressed(file), header.segmentBytes));
 
-  return barman.withOutput(['get-wal', barman.server, name], (path) => withContent(path, take));
+  return await barman.withOutput(['get-wal', barman.server, name], (path) => withContent(path, take));
 }
 
 async function openWalFile(barman: Barman, name: string): Promise<FileHandle | undefined> {

@@ -102,7 +102,10 @@ export async function startLockHolder(
     Promise.race([new Promise<boolean>((resolve) => waiting.set(line, resolve)), isOver]);
   if (!(await waitForLine('held')))
     return { refused: cleanOutputEnd(output || readErrors()).trim() || 'the program ended', code: await ended };
-  return { pid, write, readOutput: () => output, waitForLine, ended, release: async () => void (await end()) };
+  const release = async (): Promise<void> => {
+    await end();
+  };
+  return { pid, write, readOutput: () => output, waitForLine, ended, release };
 }
 
 /** Returns the lines of a program's output, until it ends or the signal is aborted. Throws unless it ends well. */

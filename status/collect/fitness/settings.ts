@@ -36,7 +36,8 @@ export function findSettingDefects(
     ...findInvalidLines(catalog).map(breaksRestart),
     ...findReadOnlyDefault(catalog),
     ...findDeafness(listening, view, node),
-    ...(hasTls === true ? (keepsTls === true ? [] : [deafensRestart(noTls)]) : [noTls]),
+    ...(hasTls ? [] : [noTls]),
+    ...(hasTls && !keepsTls ? [deafensRestart(noTls)] : []),
     ...findMissingReplicationRule(catalog, readAgentParameters(view).repuser).map(breaksRestart),
   ];
 }

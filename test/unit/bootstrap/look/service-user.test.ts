@@ -89,7 +89,7 @@ asRoot.it('a link to a file of root is none of the files', async () => {
   symlinkSync(join(folder, 'secret'), join(data, 'pg_hba.conf'));
   const { files } = await facts();
   const hash = hashText('of root');
-  expect(Object.values(files).map((file) => file?.sha256)).not.toContain(hash);
+  expect(Object.values(files).map((file) => file.sha256)).not.toContain(hash);
 });
 
 asRoot.it.each(['PG_VERSION', 'cfha.conf', 'postmaster.pid', 'pg_hba.conf', 'passfile'])(
