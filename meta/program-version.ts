@@ -56,8 +56,9 @@ export function isNewerBuild(build: Pick<Build, 'rank'>, other: Pick<Build, 'ran
 }
 
 /** Returns the name of the build that has printed this output of `cfha --version`, if it precedes `oldestVersion`. */
-export function findTooOldBuild(line: string): string | undefined {
-  const build = parseVersionLine(line);
+export function findTooOldBuild(output: string): string | undefined {
+  // A login script may have printed lines before it.
+  const build = parseVersionLine(output.trimEnd().split('\n').at(-1) ?? '');
   const oldest = { rank: oldestVersion.split('.').map(Number) };
   return build !== undefined && isNewerBuild(oldest, build) ? build.name : undefined;
 }

@@ -9,7 +9,7 @@ export async function refuseOldHosts({ run }: Pick<Hosts, 'run'>, nodes: readonl
   const argv = [executablePath, '--version'] as const;
   const answers = await Promise.all(nodes.map((node) => run(node, { argv, timeoutMs: 60_000 })));
   for (const [at, node] of nodes.entries()) {
-    const tooOld = findTooOldBuild(answers[at]?.stdout.trimEnd().split('\n').at(-1) ?? '');
+    const tooOld = findTooOldBuild(answers[at]?.stdout ?? '');
     if (tooOld !== undefined) throw new OperationalError(`${node}: ${describeTooOldBuild(tooOld)}. ${oldHostRemedy}`);
   }
 }

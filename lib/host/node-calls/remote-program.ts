@@ -87,7 +87,7 @@ export function addNodeCalls(host: string, connection: Connection): Exec {
 async function placeCopy(host: string, connection: Connection, executable: string): Promise<Copy | Result> {
   // Every command that works on a host with another build passes here, before its first change.
   const installed = await connection.exec({ argv: [...installedProgram, '--version'], timeoutMs: 60_000 });
-  const tooOld = findTooOldBuild(installed.stdout.trimEnd().split('\n').at(-1) ?? '');
+  const tooOld = findTooOldBuild(installed.stdout);
   if (tooOld !== undefined) return refuse(host, `${describeTooOldBuild(tooOld)}. ${oldHostRemedy}`);
   // The copy takes at most half of the free space, which the host's own programs need too.
   const size = 2 * statSync(executable).size;

@@ -58,6 +58,6 @@ async function refuseOldNode(replied: Promise<Reply>, versionCommand: Invocation
   const reply = await replied;
   if ('problem' in reply || reply.version !== undefined) return reply;
   const { stdout } = await localExec({ ...versionCommand, timeoutMs: 10_000 });
-  const tooOld = findTooOldBuild(stdout.trimEnd().split('\n').at(-1) ?? '');
+  const tooOld = findTooOldBuild(stdout);
   return tooOld === undefined ? reply : { problem: `${describeTooOldBuild(tooOld)}. ${oldHostRemedy}` };
 }
