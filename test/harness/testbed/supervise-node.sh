@@ -33,6 +33,7 @@ done
 
 shared=()
 if [ -d "$SHARED_FOLDER" ]; then shared=(--bind="$SHARED_FOLDER:$SHARED_PATH"); fi
+if [ -d /dev/shm/cfha-coverage ]; then shared+=(--bind=/dev/shm/cfha-coverage); fi # of scripts/coverage
 
 askedForReboot=133 # what systemd-nspawn --keep-unit exits with then
 while :; do
