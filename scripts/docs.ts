@@ -19,7 +19,7 @@ import { formatDashboard, formatMetricsPage, formatPrometheusRules } from './pag
 import { formatChecksPage, formatFaultsPage } from './pages/faults.ts';
 import { formatRegionFilePage } from './pages/region-file.ts';
 import { formatSupportPage } from './pages/support.ts';
-import { readResults } from '../test/tools/run/results.ts';
+import { readReleasedResults } from '../test/tools/run/results.ts';
 import { formatTable } from './markdown-table.ts';
 import { formatSituationsPage } from './site-situations.ts';
 import { drawAgentDiagram } from './state-diagrams.ts';
@@ -142,7 +142,7 @@ export const generatedPages = {
   'monitoring/cfha.rules.yaml': formatPrometheusRules,
   'monitoring/cfha-dashboard.json': formatDashboard,
   'reference/site-situations.md': formatSituationsPage,
-  'start/support.md': (present?: string) => formatSupportPage(readResults().cases, present),
+  'start/support.md': (present?: string) => formatSupportPage(readReleasedResults(), present),
 } as const;
 
 if (import.meta.main) {

@@ -45,7 +45,7 @@ export const claims: Readonly<Record<string, readonly Claim[]>> = {
     real('14', 'a region', ...onPlatform('Debian 11, PostgreSQL 14')),
     real('15', 'regions and pairs', ['sync', ''], ['sites', 'walk']),
     real('16', 'a region of five nodes', ...onPlatform('Debian 12, five nodes, PostgreSQL 16')),
-    real('17', 'a busy region', ['endurance', 'sixty events']),
+    real('17', 'a busy region', ['endurance', 'twenty events in mode async on PostgreSQL 17']),
     real('18', 'a region', ...onPlatform('Debian 13, PostgreSQL 18')),
     imitated('19', 'the first release candidate', ['newest', '']),
   ],
@@ -70,3 +70,12 @@ export const claims: Readonly<Record<string, readonly Claim[]>> = {
     unproved('backups on NFS'),
   ],
 };
+
+type Named = Readonly<{ part: string; name: string }>;
+
+export const isPartOf = ([suite, start]: Evidence, { part, name }: Named): boolean =>
+  part === suite && name.startsWith(start);
+
+const allEvidence = Object.values(claims).flatMap((own) => own.flatMap(({ evidence }) => evidence));
+
+export const isEvidence = (one: Named): boolean => allEvidence.some((evidence) => isPartOf(evidence, one));

@@ -7,7 +7,7 @@ export const root = join(import.meta.dirname, '../..');
 /** The results of the checks, which outlast a run. git ignores the folder. */
 export const resultsFolder = join(root, '.test-results');
 
-/** The tracked results of the cases, relative to the checkout. */
+/** The results of the last release, relative to the checkout. */
 export const resultsFile = 'test/results.tsv';
 
 export const git = (...args: readonly string[]): string =>

@@ -10,7 +10,7 @@ import { begin, expectBootstrap, withRegionFile, type Stage } from '../region/st
 import { shell } from '../region/words.ts';
 import { whileUndisturbed, whileWriting } from '../region/writing.ts';
 import { expect } from '../waiting.ts';
-import { findRelease } from './earlier-build.ts';
+import { findRelease } from '../releases.ts';
 import { installPackage, type PackageTool } from './package-tool.ts';
 import { cloneRepository, makePackages, type Packages } from './packages.ts';
 import { root } from '../checkout.ts';
@@ -24,7 +24,7 @@ function checkOutRelease(): string {
   const checkout = mkdtempSync(join(root, 'dist/.earlier-'));
   process.on('exit', () => rmSync(checkout, { recursive: true }));
   cloneRepository(checkout);
-  execFileSync('git', ['-C', checkout, 'checkout', '--quiet', findRelease()]);
+  execFileSync('git', ['-C', checkout, 'checkout', '--quiet', findRelease().commit]);
   return checkout;
 }
 

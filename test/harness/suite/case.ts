@@ -28,7 +28,8 @@ export async function playCase<World>(one: Case<World>, world: World, options: O
   const seconds = Math.round((performance.now() - start) / 100) / 10;
   say(`${marks[verdict]} ${one.name} (${seconds.toFixed(1)} s)`);
   for (const line of lines) say(line.replaceAll(/^/gm, '     '));
-  if (options.instalment) recordResult(options.instalment.ledger, { name: one.name, verdict, seconds });
+  const reason = verdict === 'skipped' ? lines.join('; ') : undefined;
+  if (options.instalment) recordResult(options.instalment.ledger, { name: one.name, verdict, seconds, reason });
   return verdict;
 }
 

@@ -2,7 +2,8 @@
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import type { Verdict } from './counts.ts';
 
-type CaseResult = Readonly<{ name: string; verdict: Verdict; seconds: number }>;
+/** `reason`: why the case was skipped. */
+type CaseResult = Readonly<{ name: string; verdict: Verdict; seconds: number; reason?: string | undefined }>;
 
 /** What scripts/test asks of a suite. No case starts after `untilMs`, a time of day. */
 export type Instalment = Readonly<{ ledger: string; names: readonly string[]; untilMs?: number | undefined }>;

@@ -1,4 +1,5 @@
 // Which cases each kind of run plays, and in which order.
+import { isEvidence } from '../../../scripts/pages/support-claims.ts';
 import { isInGate, takeTurn } from '../../harness/suite/entry.ts';
 import type { Listed } from './catalog.ts';
 import type { Part } from './parts.ts';
@@ -6,7 +7,7 @@ import type { Part } from './parts.ts';
 /** One start of a part. `seed`: that of a failure, which only the same seed can show to be mended. */
 export type Job = Readonly<{ part: Part; cases: readonly Listed[]; seed?: number | undefined }>;
 
-export const hasFailed = ({ last }: Listed): boolean => last?.verdict === 'failed';
+export const hasFailed = ({ counted }: Listed): boolean => counted?.verdict === 'failed';
 
 /** Puts the cases of a part that have the same key into one job. The jobs have the order of their first cases. */
 export function makeJobs(cases: readonly Listed[], keyOf: (one: Listed) => string = () => ''): readonly Job[] {
@@ -35,30 +36,21 @@ export function chooseDefaultParts(parts: readonly Part[], seed: number): readon
 export const isInDefaultRun = (one: Listed): boolean =>
   one.part.inDefaultRun === 'in turn' ? isInGate(one) : one.level === 'default';
 
-/** `since`: the start of the gate. `isPresent`: the checkout still has the content of this commit. */
-type GateFacts = Readonly<{ since: string; isPresent: (commit: string) => boolean }>;
+/** Returns what blocks a release: each failure, and each case of the gate that lacks a pass that counts. */
+export const listDueInGate = (all: readonly Listed[]): readonly Listed[] =>
+  all.filter((one) => hasFailed(one) || (isInGate(one) && one.counted?.verdict !== 'passed'));
 
 /**
- * Returns what the gate still needs. A failure makes its suite due again, and a change of the checkout the default
- * cases.
- */
-export function listDueInGate(all: readonly Listed[], { since, isPresent }: GateFacts): readonly Listed[] {
-  const failedParts = new Set(all.filter((one) => isInGate(one) && hasFailed(one)).map(({ part }) => part));
-  const counts = ({ part, level, last }: Listed): boolean =>
-    last?.verdict === 'passed' &&
-    last.at >= since &&
-    !failedParts.has(part) &&
-    (level !== 'default' || isPresent(last.commit));
-  return all.filter((one) => hasFailed(one) || (isInGate(one) && !counts(one)));
-}
-
-/**
- * The failed cases come first, then the skipped ones and those without a result, then the oldest. Every run has the
- * default cases, so they do not roll.
+ * The failed cases come first, then those without which the support page lacks a proof. Then come the skipped ones and
+ * those without a result, then the oldest, so that successive releases play different cases. Every run has the default
+ * cases, so they do not roll.
  */
 export function orderRollingRun(all: readonly Listed[]): readonly Job[] {
-  const passedAt = ({ last }: Listed): string => (last?.verdict === 'passed' ? last.at : '');
-  const rank = (one: Listed): string => (hasFailed(one) ? '0' : `1 ${passedAt(one)}`);
+  const rank = (one: Listed): string => {
+    if (hasFailed(one)) return '0';
+    if (one.counted === undefined && isEvidence({ part: one.part.name, name: one.name })) return '1';
+    return `2 ${one.last?.verdict === 'passed' ? one.last.at : ''}`;
+  };
   const rolling = all.filter((one) => one.level !== 'default' || hasFailed(one));
   return makeRecordedJobs(
     rolling.toSorted((a, b) => rank(a).localeCompare(rank(b))),

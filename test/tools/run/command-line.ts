@@ -7,23 +7,22 @@ import { chooseDefaultParts } from './choice.ts';
 import { parts, type Part } from './parts.ts';
 
 const usage = `scripts/test [--fast | --only NAME | --label LABEL | --matrix | --list] [--seed N] [--record]
-scripts/test (--release [--restart] | --full) [--only NAME] [--minutes N | --status]
+scripts/test (--release | --full) [--only NAME] [--minutes N | --status]
 scripts/test SUITE [--case TEXT] [--level release] [--keep] [--seed N]...
 
   (nothing)      the checks, the unit tests, the default cases, and one journey in turn
   --fast         the checks and unit tests that a change concerns; needs no root
-  --release      the release gate; continues an open one
-  --restart      with --release: play all of the gate again
-  --full         the rolling run: the failed cases, then those that have not been played for longest
+  --release      the cases of the release gate that lack a result for this candidate; then writes ${resultsFile}
+  --full         the rolling run: the failed cases, the proofs of the support page, then the longest unplayed
   --minutes N    with --release or --full: start no case after N minutes
-  --status       with --release or --full: print the recorded results; exit code 1 if they block a release
+  --status       with --release or --full: print the results that count; exit code 1 if they block a release
   --only NAME    one part, whole, with the parts NAME-…; may be given more than once
   --case TEXT    with --only: the cases whose names contain the text; may be given more than once
   --label LABEL  all cases with a label: ${labels.join(', ')}
   --matrix       every platform of docs/start/support.md; the same as --only matrix
   --timed        soaks, sizes and limits of time, one suite at a time; the same as scripts/bench suites
   --seed N       selects the journey, the versions and all that is drawn; by default the number of commits
-  --record       write the results to ${resultsFile}, as --release and --full always do
+  --record       keep the results for the next release, as --release and --full always do
   --list         the names of the parts
   SUITE          a part that is a suite, with options of its own: scripts/test SUITE --help
 
@@ -45,7 +44,6 @@ export type Request = Readonly<{
   minutes: number | undefined;
   status: boolean;
   record: boolean;
-  restart: boolean;
 }>;
 
 const flag = { type: 'boolean', default: false } as const;
@@ -58,7 +56,6 @@ const options = {
   matrix: flag,
   status: flag,
   record: flag,
-  restart: flag,
   list: flag,
   help: { ...flag, short: 'h' },
   only: { ...text, multiple: true },
@@ -77,13 +74,12 @@ const excluded: Relation = [
   ['release', ['full', 'label']],
   ['full', ['label']],
   ['case', ['release', 'full', 'timed']],
-  ['status', ['minutes', 'record', 'restart']],
+  ['status', ['minutes', 'record']],
 ];
 
 const needed: Relation = [
   ['minutes', ['release', 'full']],
   ['status', ['release', 'full']],
-  ['restart', ['release']],
   ['case', ['only']],
 ];
 
@@ -106,7 +102,6 @@ export function readCommandLine(argv: readonly string[]): Request | string {
     minutes: readNumber('minutes', values.minutes),
     status: values.status,
     record: (['record', 'release', 'full'] as const).some(has),
-    restart: values.restart,
   };
 }
 

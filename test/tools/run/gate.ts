@@ -1,37 +1,50 @@
-// The release gate: it opens with `scripts/test --release`, and stays open over runs and repairs until nothing is due.
+// The release gate: what the checkout is as a candidate, and the results that are released with it.
 import { spawnSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { formatSupportPage } from '../../../scripts/pages/support.ts';
 import { git, resultsFile, root } from '../../harness/checkout.ts';
+import { findRelease } from '../../harness/releases.ts';
 import { say } from '../../harness/suite/case.ts';
-import type { Listed } from './catalog.ts';
-import { listDueInGate } from './choice.ts';
-import { changeResults, readResults, type Result } from './results.ts';
+import type { Candidate } from './expiry.ts';
+import { writeReleasedResults, type Result } from './results.ts';
 
 /** What all results of a run have in common. */
 export type Stamp = Pick<Result, 'commit' | 'at'>;
 
-const butResults = ['--', '.', `:!${resultsFile}`];
+const supportPage = 'docs/start/support.md';
+
+/** Returns git's words for all files but these, and but those that the gate writes. */
+const allBut = (...patterns: readonly string[]): readonly string[] => [
+  '--',
+  '.',
+  ...[resultsFile, supportPage, ...patterns].map((pattern) => `:!${pattern}`),
+];
 
 /** Throws if the checkout has changes, because a result would then name a commit that was not tested. */
 export function makeStamp(): Stamp {
-  const changes = git('status', '--porcelain', ...butResults).trimEnd();
+  const changes = git('status', '--porcelain', ...allBut()).trimEnd();
   if (changes !== '') throw new Error(`a recorded result names its commit, so commit these files first:\n${changes}`);
   return { commit: git('rev-parse', '--short=8', 'HEAD').trim(), at: new Date().toISOString().replace(/\.\d+/, '') };
 }
 
-/** A commit that this clone lacks counts as different. */
-const isPresent = (commit: string): boolean =>
-  spawnSync('git', ['-C', root, 'diff', '--quiet', commit, ...butResults]).status === 0;
-
-export const listDue = (all: readonly Listed[]): readonly Listed[] =>
-  listDueInGate(all, { since: readResults().gate?.at ?? new Date().toISOString(), isPresent });
-
-export function openGate(stamp: Stamp, isRestart: boolean): void {
-  const { gate } = readResults();
-  if (gate?.state === 'open' && !isRestart) say(`Continuing the gate that began at ${gate.commit}, ${gate.at}`);
-  else changeResults(() => ({ gate: { part: 'gate', state: 'open', ...stamp } }));
+/** Returns a test whether the checkout still has these files of a commit. A commit that this clone lacks differs. */
+function compareWith(files: readonly string[]): (commit: string) => boolean {
+  const known = new Map<string, boolean>();
+  const isSame = (commit: string): boolean =>
+    spawnSync('git', ['-C', root, 'diff', '--quiet', commit, ...files]).status === 0;
+  return (commit) => known.getOrInsertComputed(commit, isSame);
 }
 
-export function closeGate(): void {
-  changeResults(({ gate }) => ({ gate: gate && { ...gate, state: 'passed' } }));
-  say(`The gate has passed. Commit ${resultsFile}.`);
+export const readCandidate = (): Candidate => ({
+  since: findRelease().at,
+  isSameBuild: compareWith(allBut('test', '*.md')),
+  isSameCheckout: compareWith(allBut()),
+});
+
+/** `results`: those that count. */
+export function closeGate(results: readonly Result[]): void {
+  writeReleasedResults(results);
+  writeFileSync(join(root, supportPage), formatSupportPage(results));
+  say(`The gate has passed. Commit ${resultsFile} and ${supportPage}.`);
 }

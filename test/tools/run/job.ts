@@ -11,7 +11,7 @@ import type { Job } from './choice.ts';
 import type { Stamp } from './gate.ts';
 import type { Part } from './parts.ts';
 import { perform, type Outcome } from './perform.ts';
-import { changeResults } from './results.ts';
+import { recordResults } from './results.ts';
 
 /** Without `stamp`, nothing is recorded. */
 export type Terms = Readonly<{ seed: number; untilMs: number | undefined; isTimed: boolean; stamp: Stamp | undefined }>;
@@ -34,7 +34,7 @@ export async function playJob({ part, cases, ...job }: Job, terms: Terms): Promi
       seed,
       seconds: scale(one.seconds),
     }));
-    changeResults((results) => ({ cases: [...results.cases, ...fresh] }));
+    recordResults(fresh);
   };
   // A run that is killed loses at most the results of its last minute.
   const timer = setInterval(save, 60_000);
@@ -51,9 +51,10 @@ export async function playJob({ part, cases, ...job }: Job, terms: Terms): Promi
 }
 
 function recordWhole(ledger: string, outcome: Outcome): Outcome {
-  const { part, counts, seconds } = outcome;
+  const { part, counts, seconds, remarks } = outcome;
   const verdict = (['failed', 'skipped'] as const).find((one) => counts[one] > 0) ?? 'passed';
-  recordResult(ledger, { name: part.title, verdict, seconds: Math.round(seconds) });
+  const reason = verdict === 'skipped' ? remarks.join('; ') : undefined;
+  recordResult(ledger, { name: part.title, verdict, seconds: Math.round(seconds), reason });
   return outcome;
 }
 

@@ -9,18 +9,25 @@ import { say } from '../../harness/suite/case.ts';
 import { countsLine, sum } from '../../harness/suite/counts.ts';
 import { isInGate } from '../../harness/suite/entry.ts';
 import { readCatalog, type Listed } from './catalog.ts';
-import { hasFailed, isInDefaultRun, makeJobs, makeRecordedJobs, orderRollingRun, type Job } from './choice.ts';
+import {
+  hasFailed,
+  isInDefaultRun,
+  listDueInGate,
+  makeJobs,
+  makeRecordedJobs,
+  orderRollingRun,
+  type Job,
+} from './choice.ts';
 import { claimAllCores, claimCore, claimTestbeds } from '../../harness/testbed/host/claims.ts';
 import { findPart, readCommandLine, type Request } from './command-line.ts';
 import { holdExecutable } from '../../harness/cache/executable.ts';
-import { closeGate, listDue, makeStamp, openGate, type Stamp } from './gate.ts';
+import { closeGate, makeStamp } from './gate.ts';
 import { playJob, playUnlessPassed } from './job.ts';
 import { estimateSeconds, placeOf } from './lanes.ts';
 import { parts as allParts, type Part } from './parts.ts';
 import { formatOutcome, type Outcome } from './perform.ts';
 import { stopSignals } from './process.ts';
 import { playJobs } from './queue.ts';
-import { changeResults } from './results.ts';
 import { formatStatus } from './status.ts';
 
 const omitBench = (all: readonly Listed[]): readonly Listed[] => all.filter(({ level }) => level !== 'bench');
@@ -38,7 +45,7 @@ function chooseJobs({ extent, label, texts, record }: Request, all: readonly Lis
           .filter(({ name }) => texts?.some((text) => name.includes(text)) ?? true),
       );
     case 'release':
-      return make(listDue(all));
+      return make(listDueInGate(all));
     case 'full':
       return orderRollingRun(omitBench(all));
     case 'timed':
@@ -66,26 +73,18 @@ function printSummary(outcomes: readonly Outcome[]): void {
 }
 
 /** Returns true if nothing blocks a release. */
-async function printStatus({ extent, parts }: Request, sources: Sources): Promise<boolean> {
-  const all = omitBench(await readCatalog(parts, sources));
+function printStatus({ extent }: Request, listed: readonly Listed[]): boolean {
+  const all = omitBench(listed);
   say(formatStatus(all.filter((one) => extent !== 'release' || isInGate(one) || hasFailed(one))));
-  const blocking = extent === 'release' ? listDue(all) : all.filter(hasFailed);
+  const blocking = extent === 'release' ? listDueInGate(all) : all.filter(hasFailed);
   for (const { part, cases } of makeJobs(blocking)) say(`Due before a release: ${cases.length} of ${part.name}`);
   return blocking.length === 0;
-}
-
-/** Opens the gate if that is asked for, and forgets the results of cases that no longer exist. */
-function beginRecording({ extent, parts, restart }: Request, all: readonly Listed[]): Stamp {
-  const stamp = makeStamp();
-  if (parts.length === allParts.length) changeResults(() => ({ cases: all.flatMap(({ last }) => last ?? []) }));
-  if (extent === 'release') openGate(stamp, restart);
-  return stamp;
 }
 
 async function play(request: Request, sources: Sources): Promise<readonly Outcome[]> {
   const { extent, seed, minutes } = request;
   const all = await readCatalog(request.parts, sources);
-  const stamp = request.record ? beginRecording(request, all) : undefined;
+  const stamp = request.record ? makeStamp() : undefined;
   const jobs = chooseJobs(request, all);
   if (extent === 'fast') return playJobs(jobs, ({ part }) => playUnlessPassed(part, sources));
   announce(jobs, request);
@@ -94,18 +93,26 @@ async function play(request: Request, sources: Sources): Promise<readonly Outcom
   return playJobs(jobs, (job) => playJob(job, { seed, untilMs, stamp, isTimed: extent === 'timed' }), untilMs);
 }
 
+/** Returns true if nothing is due. After a run of all parts without a failure, writes the results of the release. */
+async function judgeGate(request: Request, sources: Sources, hasRunPassed: boolean): Promise<boolean> {
+  const all = await readCatalog(request.parts, sources);
+  const isClear = printStatus(request, all);
+  if (isClear && hasRunPassed && request.parts.length === allParts.length)
+    closeGate(all.flatMap(({ counted }) => counted ?? []));
+  return isClear;
+}
+
 async function run(request: Request): Promise<boolean> {
   const sources = readCheckout();
-  if (request.status) return printStatus(request, sources);
+  if (request.status) return printStatus(request, await readCatalog(request.parts, sources));
   mkdirSync(resultsFolder, { recursive: true });
   const outcomes = await play(request, sources);
   printSummary(outcomes);
   const counts = sum(outcomes.map((one) => one.counts));
-  const isGate = request.extent === 'release';
-  const hasPassed = (isGate ? await printStatus(request, sources) : counts.passed > 0) && counts.failed === 0;
-  if (hasPassed && isGate && request.parts.length === allParts.length) closeGate();
+  const hasPassed = counts.failed === 0 && (request.extent === 'release' || counts.passed > 0);
+  const isGateClear = request.extent !== 'release' || (await judgeGate(request, sources, hasPassed));
   say(countsLine(counts));
-  return hasPassed;
+  return hasPassed && isGateClear;
 }
 
 async function prepareSuite(part: Part, args: readonly string[]): Promise<void> {

@@ -1,8 +1,9 @@
-// test/results.tsv: the last result of each case, and the state of the release gate.
+// The last result of each case. Runs record into a file that git ignores; test/results.tsv is written once for each
+// release, and has the results that count for it.
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { resultsFile, root } from '../../harness/checkout.ts';
+import { resultsFile, resultsFolder, root } from '../../harness/checkout.ts';
 
 const resultSchema = z.object({
   part: z.string(),
@@ -13,53 +14,54 @@ const resultSchema = z.object({
   seed: z.coerce.number(),
   seconds: z.coerce.number(),
   name: z.string(),
-});
-
-/** `at`: the start of the gate. An earlier result does not count for it. */
-const gateSchema = z.object({
-  part: z.literal('gate'),
-  state: z.enum(['open', 'passed']),
-  commit: z.string(),
-  at: z.iso.datetime(),
+  /** Why the case was skipped. */
+  reason: z.string().optional(),
 });
 
 export type Result = Readonly<z.infer<typeof resultSchema>>;
-export type Gate = Readonly<z.infer<typeof gateSchema>>;
-export type Results = Readonly<{ gate?: Gate | undefined; cases: readonly Result[] }>;
 
 const columns = resultSchema.keyof().options;
-const gateColumns = gateSchema.keyof().options;
 
-function parseRow<S extends z.ZodObject>(schema: S, line: string): z.infer<S> {
+function parseRow(line: string): Result {
   const fields = line.split('\t');
-  const { data } = schema.safeParse(Object.fromEntries(Object.keys(schema.shape).map((key, n) => [key, fields[n]])));
-  if (data === undefined) throw new Error(`${resultsFile} has a line that is no result: ${line}`);
+  const { data } = resultSchema.safeParse(Object.fromEntries(fields.map((field, n) => [columns[n], field])));
+  if (data === undefined) throw new Error(`a file of results has a line that is no result: ${line}`);
   return data;
 }
 
-export function parseResults(text: string): Results {
-  const lines = text.split('\n').slice(1).filter(Boolean);
-  const gate = lines.find((line) => line.startsWith('gate\t'));
-  return {
-    gate: gate === undefined ? undefined : parseRow(gateSchema, gate),
-    cases: lines.filter((line) => line !== gate).map((line) => parseRow(resultSchema, line)),
-  };
+export const parseResults = (text: string): readonly Result[] =>
+  text.split('\n').slice(1).filter(Boolean).map(parseRow);
+
+/** Of two results of one case, only the later one stays. */
+export function keepLatest(results: readonly Result[]): readonly Result[] {
+  const byTime = results.toSorted((a, b) => a.at.localeCompare(b.at));
+  const last = new Map(byTime.map((one) => [`${one.part}\t${one.name}`, one]));
+  return [...last].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, one]) => one);
 }
 
-/** Of two results of one case, only the second stays. */
-export function formatResults({ gate, cases }: Results): string {
-  const last = new Map(cases.map((one) => [`${one.part}\t${one.name}`, one]));
-  const rows = [...last].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, one]) => columns.map((key) => one[key]));
-  const gateRows = gate ? [gateColumns.map((key) => gate[key])] : [];
-  return [columns, ...gateRows, ...rows].map((row) => `${row.join('\t')}\n`).join('');
+export function formatResults(results: readonly Result[]): string {
+  const rows = keepLatest(results).map((one) =>
+    columns.map((key) => String(one[key] ?? '').replaceAll(/[\t\n]/g, ' ')),
+  );
+  return [columns, ...rows].map((row) => `${row.join('\t').trimEnd()}\n`).join('');
 }
 
-const path = join(root, resultsFile);
+const releasedPath = join(root, resultsFile);
+const recordedPath = join(resultsFolder, 'results.tsv');
 
-export const readResults = (): Results => parseResults(existsSync(path) ? readFileSync(path, 'utf8') : '');
+const readFile = (path: string): readonly Result[] => parseResults(existsSync(path) ? readFileSync(path, 'utf8') : '');
 
-export function changeResults(change: (results: Results) => Partial<Results>): void {
-  const results = readResults();
-  writeFileSync(`${path}.${process.pid}`, formatResults({ ...results, ...change(results) }));
+function writeFile(path: string, results: readonly Result[]): void {
+  writeFileSync(`${path}.${process.pid}`, formatResults(results));
   renameSync(`${path}.${process.pid}`, path);
 }
+
+export const readReleasedResults = (): readonly Result[] => readFile(releasedPath);
+
+export const writeReleasedResults = (results: readonly Result[]): void => writeFile(releasedPath, results);
+
+/** Returns the last result of each case, whether or not it still counts. */
+export const readResults = (): readonly Result[] => keepLatest([...readReleasedResults(), ...readFile(recordedPath)]);
+
+export const recordResults = (fresh: readonly Result[]): void =>
+  writeFile(recordedPath, [...readFile(recordedPath), ...fresh]);
