@@ -9,7 +9,7 @@ import type { Shape } from './region.ts';
 export type Life = Readonly<{ shape: Shape; events: readonly Event[] }>;
 
 /** `count`: the events on that version. */
-export type Wanted = Readonly<{ count: number; version?: MajorVersion | undefined }>;
+export type Wanted = Readonly<{ count: number; mode: Shape['mode']; version?: MajorVersion | undefined }>;
 
 /** The versions that nodes can get, from the oldest. */
 const versions = [13, 14, 15, 16, 17, 18] as const;
@@ -21,9 +21,8 @@ const deck = [...faults, ...commands, switchover, switchover, switchover, crash]
  * The deck is dealt whole before an event returns. The region leaves its version by an upgrade after its events, and
  * then changes roles twice. A region of the newest version begins that way instead.
  */
-export function drawLife(seed: number, { count, version: wanted }: Wanted): Life {
+export function drawLife(seed: number, { count, mode, version: wanted }: Wanted): Life {
   const random = seeded(seed);
-  const mode = pick(random, ['sync', 'async'] as const);
   const drawn = pick(random, versions);
   const version = wanted ?? drawn;
   const rounds = Array.from({ length: Math.ceil(count / deck.length) }, () => shuffle(random, deck));

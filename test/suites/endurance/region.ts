@@ -1,4 +1,4 @@
-// The region that ages: built once, with TLS, an archive, backups and monitoring.
+// The region that ages: built once, with the defaults of a new region, an archive, backups and monitoring.
 import { join } from 'node:path';
 import { createFolder, type Folder } from '../../harness/bootstrap/folder.ts';
 import type { MajorVersion } from '../../harness/postgres/installations.ts';
@@ -30,13 +30,14 @@ function listKeys(shape: Shape): Readonly<Record<string, unknown>> {
   return {
     // The nodes and the workload share this machine.
     'cluster.token': 8000,
-    tls: { issue: 'internal' },
+    tls: undefined,
     monitoring: { allow: [clients] },
     backup: { from: 'standby' },
     'agent.parameters.socketdir': '/var/run/postgresql',
     'postgres.version': shape.from,
     'postgres.archive': { directory: '/srv/wal', mount: { from: '/dev/archive', type: 'ext4' } },
-    'postgres.replication.mode': shape.mode,
+    'postgres.replication.mode': shape.mode === 'async' ? 'async' : undefined,
+    'postgres.replication.max_lag': shape.mode === 'async' ? 'none' : undefined,
     'postgres.replication.logical_slots': synchronisesSlots(shape) ? 'synchronised' : undefined,
     'postgres.settings': { wal_level: 'logical', max_prepared_transactions: 10 },
     'postgres.roles': listRoles(),

@@ -28,24 +28,22 @@ function playWithTranscript(bare: Stage, { shape, events }: Life, name: string):
   });
 }
 
-function defineCase(name: string, level: RegionCase['level'], { count, version }: Wanted): RegionCase {
+function defineCase(name: string, level: RegionCase['level'], { count, mode, version }: Wanted): RegionCase {
   return {
     name,
     level,
     from: 'bare',
     play: (stage, { seed, postgres }) => {
       // The cases of one seed get different lives.
-      const life = drawLife(100 * seed + (version ?? 0), { count, version: version ?? postgres });
+      const life = drawLife(100 * seed + (version ?? 0), { count, mode, version: version ?? postgres });
       return playWithTranscript(stage, life, `${count}-events-${life.shape.from}-${life.shape.to}-seed-${seed}`);
     },
   };
 }
 
 const cases = [
-  defineCase('ten events on the version of the seed', 'release', { count: 10 }),
-  defineCase('sixty events on PostgreSQL 17', 'full', { count: 60, version: 17 }),
-  defineCase('twenty events on PostgreSQL 13', 'full', { count: 20, version: 13 }),
-  defineCase('twenty events on PostgreSQL 18', 'full', { count: 20, version: 18 }),
+  defineCase('forty events with the defaults, on the version of the seed', 'release', { count: 40, mode: 'sync' }),
+  defineCase('twenty events in mode async on PostgreSQL 17', 'full', { count: 20, mode: 'async', version: 17 }),
 ];
 
 await runSuite({ cases, labels: ['data-safety'], play: onTestbed({ name: 'endurance' }) });

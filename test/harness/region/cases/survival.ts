@@ -12,7 +12,8 @@ import { killPostmaster, waitUntilOffline } from '../words.ts';
 const plugPulled: RegionCase = {
   name: 'the primary loses its power: the standby is promoted, the old primary fenced, no acknowledged row lost',
   from: 'bootstrapped',
-  level: 'full',
+  level: 'release',
+  labels: ['data-safety'],
   ends: 'otherwise',
   play: async (stage) => {
     const survived = await survive(stage, (primary) => stage.testbed.power('off', primary));
