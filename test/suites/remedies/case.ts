@@ -4,7 +4,7 @@ import type { Level } from '../../harness/suite/entry.ts';
 
 export type RemedyCase = Readonly<{
   name: string;
-  /** `release` by default. */
+  /** `full` by default. The gate has one case for each kind of fault. */
   level?: Level;
   /** The names of the conditions. The status must show a finding of each one. */
   breaks: readonly [string, ...string[]];

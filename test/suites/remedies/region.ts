@@ -22,7 +22,7 @@ export type RegionRemedyCase = RemedyCase &
 export function buildRegionCase(one: RegionRemedyCase): RegionCase {
   const { prepare, within } = one;
   return {
-    level: 'release',
+    level: 'full',
     ends: (prepare ?? within) === undefined ? 'as it began' : 'otherwise',
     ...one,
     play: async (plain) => {

@@ -12,6 +12,7 @@ const frozenDisk = findFault(storage, 'disk-frozen');
 const ofManagement: readonly RegionRemedyCase[] = [
   {
     name: 'the region and a node are left in maintenance mode',
+    level: 'release',
     breaks: ['region_managed', 'nodes_managed'],
     on: 'standby',
     provoke: 'pcs node maintenance "$node"; pcs property set maintenance-mode=true',
@@ -62,7 +63,6 @@ const ofManagement: readonly RegionRemedyCase[] = [
   },
   {
     name: 'the record of a failed start outlives a change of the parameters',
-    level: 'full',
     breaks: ['no_restart_loop'],
     on: 'standby',
     provoke: `count='fail-count-postgresql#start_0'
@@ -80,6 +80,7 @@ const ofManagement: readonly RegionRemedyCase[] = [
 const ofNodes: readonly RegionRemedyCase[] = [
   {
     name: 'the primary loses its power',
+    level: 'release',
     breaks: ['roles_settled'],
     provoke: ({ testbed }, node) => testbed.power('off', node),
     names: /fenced/,

@@ -39,6 +39,7 @@ export const configurationRemedies: Remedies<RegionRemedyCase> = {
     },
     {
       name: 'the virtual IP is deleted',
+      level: 'release',
       breaks: ['vip_resource', 'address_on_primary'],
       provoke: 'pcs resource delete pgvip',
       ends: 'otherwise',

@@ -46,6 +46,7 @@ export const diskRemedies: Remedies<RegionRemedyCase> = {
     },
     {
       name: 'disk: a deleted file that a process holds open',
+      level: 'release',
       breaks: ['disks_usable'],
       on: 'standby',
       provoke: `${mountSmall('/tmp', '64m')}; ${fill('/tmp/held')}

@@ -33,6 +33,7 @@ export const fencingRemedies: Remedies<RegionRemedyCase> = {
   cases: [
     {
       name: 'fencing is off, and its device is disabled',
+      level: 'release',
       breaks: ['nodes_fenceable'],
       provoke: 'pcs stonith disable fencing; pcs property set stonith-enabled=false',
     },
@@ -77,7 +78,6 @@ export const fencingRemedies: Remedies<RegionRemedyCase> = {
     },
     {
       name: 'the drill finds the machines of the nodes swapped',
-      level: 'full',
       breaks: ['no_fence_drill_failed'],
       provoke: async (stage, node) => {
         await perform(stage, node, swapMachines);

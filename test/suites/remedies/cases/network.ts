@@ -12,6 +12,7 @@ export const networkRemedies: Remedies<RegionRemedyCase> = {
   cases: [
     {
       name: 'a firewall closes the port of the standby',
+      level: 'release',
       breaks: ['standbys_reachable'],
       on: 'standby',
       ...repairByHand(closedPort, /open .*port.* firewall/),

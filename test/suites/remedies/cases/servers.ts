@@ -52,6 +52,7 @@ async function blockReplay(stage: Stage, standby: string): Promise<void> {
 
 export const forgottenTransaction: RemedyCase = {
   name: 'server: a forgotten transaction blocks the writers',
+  level: 'release',
   breaks: ['sessions_advance'],
   provoke: `sql 'set role cloudforms; create table locked (n int)'
     ${leaveOpen("-c 'begin' -c 'alter table locked add note text' -c '\\! sleep 600'")}; sleep 2

@@ -119,7 +119,6 @@ export const serviceRemedies: Remedies<RegionRemedyCase> = {
     },
     {
       name: 'a consumer reads a slot that lacks the option failover',
-      level: 'full',
       breaks: ['slots_protected'],
       suite: 'trixie',
       prepare: (stage) =>
@@ -131,7 +130,6 @@ export const serviceRemedies: Remedies<RegionRemedyCase> = {
     },
     {
       name: 'a reader is left in standby',
-      level: 'full',
       breaks: ['readers_fit'],
       nodes: 3,
       prepare: (stage) => applyRegionFile(stage, stage.region.text.replace('{ name: db3, ', '$&role: reader, ')),

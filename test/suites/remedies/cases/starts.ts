@@ -59,6 +59,7 @@ const ofNextStarts: readonly RegionRemedyCase[] = [
 const ofFailedStarts: readonly RegionRemedyCase[] = [
   {
     name: 'failed start: postgresql.auto.conf has a syntax error',
+    level: 'release',
     breaks: ['nodes_in_service'],
     on: 'standby',
     provoke: `echo 'work_mem = = 1' >>"$data/postgresql.auto.conf"; ${crash}`,

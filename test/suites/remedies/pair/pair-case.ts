@@ -25,7 +25,7 @@ export type Lane = { readonly stage: Stage; isClean: boolean };
 export function buildPairCase(one: PairRemedyCase): Case<Lane> {
   return {
     name: one.name,
-    level: one.level ?? 'release',
+    level: one.level ?? 'full',
     play: async (lane) => {
       const { stage, isClean } = lane;
       say(`-- ${one.name}`);

@@ -48,6 +48,7 @@ export const roles: Remedies<PairRemedyCase> = {
     },
     {
       name: 'roles: a cut link has left two primaries',
+      level: 'release',
       kind: { ...near, name: 'no-witnesses', witnesses: [], failover: { failures: 2, interval: 2 } },
       breaks: ['one_primary', 'takeover_automatic'],
       provoke: async (stage, node) => {

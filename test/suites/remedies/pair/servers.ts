@@ -46,6 +46,7 @@ export const servers: Remedies<PairRemedyCase> = {
     },
     {
       name: 'servers: the replay is paused',
+      level: 'release',
       breaks: ['replay_in_time'],
       on: 'standby',
       provoke: "sql 'select pg_wal_replay_pause()'",

@@ -38,6 +38,7 @@ export const services: Remedies<PairRemedyCase> = {
     },
     {
       name: 'services: both watches have stopped',
+      level: 'release',
       breaks: ['gate_open', 'watches_run'],
       on: 'all',
       provoke: stopWatch,
