@@ -36,7 +36,7 @@ async function takeOver(world: World): Promise<void> {
   await subscribe(feed.global, feed.region);
   await expectExit(initWith(feed, {}), 2, 'password_auth');
   await expectExit(initWith(feed, { sslmode: 'disable' }), 2, 'no encryption');
-  await expectExit(initWith(feed, { ca }), 2, 'set sslmode: verify-ca');
+  await expectExit(initWith(feed, { ca, sslmode: undefined }), 2, 'set sslmode: verify-ca');
   await expectExit(initWith(feed, { sslmode: 'verify-ca' }), 2, 'unless ca is set');
   await expectExit(initWith(feed, { ca, sslmode: 'require' }), 2, 'because ca is set');
   await expectExit(initWith(feed, { ca: otherCa, sslmode: 'verify-ca' }), 2, 'self-signed');

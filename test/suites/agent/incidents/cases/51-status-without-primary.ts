@@ -15,9 +15,10 @@ export const cases: readonly FunctionCase[] = [
     play: () => {
       const view = aView({ nodes: [out('db1'), out('db2')] });
       const { code, failover, todo } = judgeRegion(view, { local: undefined, fencing: undefined, now: new Date(0) });
-      expect(code === 4 && failover[0] === 'no: there is no primary', `it says: ${failover.join('; ')}`);
-      for (const node of ['db1', 'db2'])
-        expect(todo.includes(`cfha failover --to ${node}`), `${node} is no choice: ${todo}`);
+      const answer = failover.join('; ');
+      expect(code === 4 && answer.startsWith('no: there is no primary'), `it says: ${answer}`);
+      expect(answer.includes('(db1: DISCONNECT, db2: DISCONNECT)'), `the records are not named: ${answer}`);
+      expect(todo.endsWith('cfha failover --to db1 --accept-loss all'), `the advice is ${todo}`);
       return Promise.resolve(todo);
     },
   },
