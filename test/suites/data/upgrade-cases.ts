@@ -254,7 +254,7 @@ const versions = [13, 14, 15, 16, 17] as const;
 export const upgradeCases: readonly ProductionCase[] = [
   {
     name: 'update: the dry run changes nothing, and the upgrade keeps everything',
-    level: 'full',
+    level: 'release',
     versions,
     play: upgradeNode,
   },
@@ -285,7 +285,7 @@ export const upgradeCases: readonly ProductionCase[] = [
   { name: 'update: --back returns to the former tablespaces and WAL', versions, play: rollBack },
   {
     name: 'source.upgrade: everything is kept, also after interrupted runs',
-    level: 'full',
+    level: 'release',
     versions,
     play: upgradeSource,
   },
