@@ -1,32 +1,39 @@
 // The message for an invalid command line.
 import { program } from './command-list.ts';
-import { findSubcommand, type CommandNode } from './command-tree.ts';
+import { findSubcommand, omitHidden, type CommandNode } from './command-tree.ts';
 import { findPastingProblem } from './usage-error.ts';
 
-/** Counts the first words that name a family of commands: 2 for `sites witness run`. */
-function countFamilyWords([word, ...rest]: readonly string[], parent: CommandNode = program): number {
+/** Returns the family of commands that the first words name, and the word after them. */
+function findFamily(words: readonly string[], parent: CommandNode = program): readonly [CommandNode, string?] {
+  const [word, ...rest] = words;
   const node = findSubcommand(parent, word);
-  return node === undefined || node.command !== undefined ? 0 : 1 + countFamilyWords(rest, node);
+  if (node !== undefined && node.command === undefined) return findFamily(rest, node);
+  return word === undefined ? [parent] : [parent, word];
 }
 
 /** Returns the message for an invalid command line, with the `--help` command to run. */
 export function formatUsageError(message: string, args: readonly string[]): string {
-  const names = args.slice(0, countFamilyWords(args) + 1).filter((word) => !word.startsWith('-'));
-  const meant = /^Did you mean (\S+)\?$/.exec(message)?.[1];
-  if (meant !== undefined) return formatSuggestion(meant, args);
-  const unknown = names.find((name) => message === `Unknown argument: ${name}`);
-  const isIncomplete = message.startsWith('Not enough non-option arguments');
-  const problem = unknown === undefined ? message : `there is no command ${unknown}`;
-  const help = ['cfha', ...names.filter((name) => name !== unknown), '--help'].join(' ');
-  return `cfha: ${isIncomplete ? 'an argument is missing' : problem}\nTry ${help}.\n`;
+  const [family, word = ''] = findFamily(args.filter((one) => !one.startsWith('-')));
+  const command = findSubcommand(family, word);
+  const nearest = /^Did you mean (\S+)\?$/.exec(message)?.[1];
+  const unknown = /^Unknown arguments?: (.*)$/.exec(message)?.[1]?.split(', ') ?? [];
+  if (nearest !== undefined || (command === undefined && unknown.includes(word)))
+    return formatUnknownCommand(family, word, nearest);
+  const problem = message.startsWith('Not enough non-option arguments') ? 'an argument is missing' : message;
+  return `cfha: ${problem}\nTry ${(command ?? family).name} --help.\n`;
 }
 
-/** `meant`: the command that is nearest to the first word which names no family of commands. */
-function formatSuggestion(meant: string, args: readonly string[]): string {
-  const words = args.filter((word) => !word.startsWith('-'));
-  const depth = countFamilyWords(words);
-  const pasted = findPastingProblem(words[depth] ?? '');
+/** The number of first letters by which `upgrade` finds `upgrade-cfha`, and `maintenance` finds `maintain-tables`. */
+const stemLength = 5;
+
+/** `nearest`: the command with the fewest other letters, if yargs has found one. */
+function formatUnknownCommand(family: CommandNode, word: string, nearest: string | undefined): string {
+  const pasted = findPastingProblem(word);
   if (pasted !== undefined) return `cfha: ${pasted}\n`;
-  const command = ['cfha', ...words.slice(0, depth), meant].join(' ');
-  return `cfha: there is no command ${words[depth] ?? ''}. Did you mean ${meant}?\nTry ${command} --help.\n`;
+  const names = omitHidden(family).subcommands.map((one) => one.word);
+  const alike = names.filter((name) => name.slice(0, stemLength) === word.slice(0, stemLength));
+  const meant = alike.length > 0 || nearest === undefined ? alike : [nearest];
+  const question = meant.length === 0 ? '' : `. Did you mean ${meant.join(' or ')}?`;
+  const help = [family.name, ...(meant.length === 1 ? meant : []), '--help'].join(' ');
+  return `cfha: there is no command ${word}${question}\nTry ${help}.\n`;
 }

@@ -12,6 +12,18 @@ it.each([
   ),
 );
 
+it.each([
+  ['upgrade', 'Did you mean migrate?', 'upgrade. Did you mean upgrade-postgres or upgrade-cfha?\nTry cfha --help'],
+  [
+    'maintenance --plan',
+    'Unknown arguments: plan, maintenance',
+    'maintenance. Did you mean maintain-tables?\nTry cfha maintain-tables --help',
+  ],
+  ['wal xyz --all', 'Unknown arguments: all, xyz', 'xyz\nTry cfha wal --help'],
+])('cfha %s is answered with the commands that begin alike', (typed, message, says) =>
+  expect(formatUsageError(message, typed.split(' '))).toBe(`cfha: there is no command ${says}.\n`),
+);
+
 it('a job on a workstation leads to a node', () =>
   expect(() => readJobSettings('/nowhere/jobs.json')).toThrow(
     /^this command runs on a node.* cfha COMMAND region\.yaml/,
