@@ -73,25 +73,20 @@ export async function writeProcedures(tree: string, spec: unknown): Promise<obje
 
 export async function formatAgentValues(tree: string): Promise<object> {
   const declared = (await load(tree, 'meta/attributes.ts#attributes')) as typeof attributes;
-  const timelineWriters = [
-    'agent/rules/election/timeline-record.ts#formatTimelineId',
-    'agent/rules/history.ts#historyOf',
-  ];
-  const namesWriters = ['agent/rules/sync/sync-names.ts#formatRepModeConf', 'agent/rules/sync.ts#repModeConf'];
   return {
     lifetimes: Object.fromEntries(Object.values(declared).map(({ name, lifetime }) => [name(resource), lifetime])),
-    timeline: await call(tree, timelineWriters, { timeline: 26, systemIdentifier: given.systemId }),
-    repModeConf: await call(tree, namesWriters, given.standbys, 1),
+    timeline: await call(tree, 'agent/rules/election/timeline-record.ts#formatTimelineId', {
+      timeline: 26,
+      systemIdentifier: given.systemId,
+    }),
+    repModeConf: await call(tree, 'agent/rules/sync/sync-names.ts#formatRepModeConf', given.standbys, 1),
   };
 }
 
 export async function formatJobValues(tree: string): Promise<object> {
-  const commentWriters = ['formatFeedCommentSql', 'formatWriteRecordSql'].map(
-    (name) => `feed/rules/continuity.ts#${name}`,
-  );
   const attribute = String(await call(tree, 'meta/job-results.ts#buildJobAttributeName', 'backup'));
   return {
     jobAttributes: { [attribute]: await call(tree, 'meta/job-results.ts#formatJobResult', given.jobResult) },
-    feedSql: await call(tree, commentWriters, 'region_1', given.feedRecord),
+    feedSql: await call(tree, 'feed/rules/continuity.ts#formatFeedCommentSql', 'region_1', given.feedRecord),
   };
 }

@@ -16,8 +16,7 @@ const replication = { user: 'replicator', password };
 const postgres = { replication, database: { name: 'shop', owner: 'shop', password }, clients };
 const plain = { region: 'dc1', nodes, vip: { address: '10.77.0.100', prefix: 24 }, fencing, postgres };
 
-/** The regions that every release can build. */
-export const firstRegions = {
+export const regionKeys = {
   plain,
   provisioned: {
     ...plain,
@@ -57,10 +56,6 @@ export const firstRegions = {
       archive: { archive_command: "/usr/bin/wal-g wal-push '%p'", restore_command: '/usr/bin/wal-g wal-fetch %f %p' },
     },
   },
-};
-
-/** The regions with keys that came with 1.0.0. */
-export const laterRegions = {
   operated: {
     ...plain,
     cluster: { failover: 'fast' },
@@ -96,10 +91,6 @@ export const laterRegions = {
     cluster: { failover: 'safe', token: 5000 },
     postgres: { ...postgres, clients: ['fd77::/64'] },
   },
-};
-
-/** The regions with keys that came after 1.0.0. */
-export const latestRegions = {
   disks: {
     ...plain,
     fencing: { sbd: { disks: ['/dev/disk/by-id/wwn-0x1'] } },
@@ -116,5 +107,11 @@ export const latestRegions = {
     ...plain,
     backup: {},
     postgres: { ...postgres, archive: { directory: '/mnt/wal', compression: 'zstd' } },
+  },
+  strict: { ...plain, postgres: { ...postgres, replication: { ...replication, strict: true } } },
+  asynchronous: {
+    ...plain,
+    tls: 'none',
+    postgres: { ...postgres, replication: { ...replication, mode: 'async' } },
   },
 };

@@ -1,6 +1,5 @@
-// Calls the functions of an earlier release, whose types the compiler cannot know.
-import assert from 'node:assert/strict';
-import { existsSync, readFileSync } from 'node:fs';
+// Calls the functions of a release, whose types the compiler cannot know.
+import { readFileSync } from 'node:fs';
 import { registerHooks } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -20,25 +19,14 @@ async function importEdited(file: string, variant: string, edit: (text: string) 
   }
 }
 
-/** Returns a declaration from the first place, `FILE#NAME`, that the tree has. The module need not export it. */
-export async function load(tree: string, ...places: readonly string[]): Promise<unknown> {
-  const [path, name] =
-    places
-      .map((place) => place.split('#'))
-      .find(
-        ([file = '', word = '']) =>
-          existsSync(join(tree, file)) && readFileSync(join(tree, file), 'utf8').includes(word),
-      ) ?? [];
-  assert(path !== undefined && name !== undefined, `${tree} has none of ${places.join(', ')}`);
+/** Returns the declaration at a place, `FILE#NAME`. The module need not export it. */
+export async function load(tree: string, place: string): Promise<unknown> {
+  const [path = '', name = ''] = place.split('#');
   const module = await importEdited(join(tree, path), name, (text) => `${text}\nexport default ${name};`);
   return (module as { default: unknown }).default;
 }
 
-export async function call(
-  tree: string,
-  places: string | readonly string[],
-  ...args: readonly unknown[]
-): Promise<unknown> {
-  const found = (await load(tree, ...[places].flat())) as (...all: readonly unknown[]) => unknown;
+export async function call(tree: string, place: string, ...args: readonly unknown[]): Promise<unknown> {
+  const found = (await load(tree, place)) as (...all: readonly unknown[]) => unknown;
   return found(...args);
 }
