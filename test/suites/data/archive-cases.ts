@@ -24,9 +24,9 @@ const listWal = (stage: Stage): readonly string[] =>
 async function findDamagedTablespace(stage: Stage): Promise<void> {
   const primary = await startProduction(stage, { with: ['tablespaces'] });
   await takeBackup(stage, primary);
-  const table = (await runScript(primary, "SELECT pg_relation_filepath('sales.accounts')")).replace(/.*\/PG_/, '/PG_');
-  const file = listArchive(stage).find((path) => path.endsWith(table));
-  expect(file !== undefined, `the backup lacks ${table}`);
+  const oid = await runScript(primary, "SELECT reltablespace FROM pg_class WHERE oid = 'sales.accounts'::regclass");
+  const file = listArchive(stage).find((path) => basename(path).startsWith(`${oid}.tar.`));
+  expect(file !== undefined, `the backup lacks the tablespace ${oid}`);
   const says = new RegExp(basename(file));
   const expectFinding = async (): Promise<void> => {
     await expectReadingJob(stage, primary, { run: 'backup check', code: 3, says });
@@ -62,7 +62,8 @@ async function pruneAfterClone(stage: Stage): Promise<void> {
   await workOneRound(primary);
   await archiveCommits(primary);
   await takeBackup(stage, primary);
-  const label = readFileSync(listArchive(stage).find((path) => path.endsWith('/backup_label')) ?? '', 'utf8');
+  const baseTar = listArchive(stage).find((path) => basename(path).startsWith('base.tar.')) ?? '';
+  const label = asPostgres('tar', '-xOf', baseTar, 'backup_label');
   const [, first = ''] = /^START WAL LOCATION: .*file (\w+)/.exec(label) ?? [];
   const unneeded = listWal(stage).filter((path) => basename(path) < first);
   expect(unneeded.length > 0, 'the archive has no WAL from before the backup');

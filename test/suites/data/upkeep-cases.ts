@@ -68,7 +68,7 @@ async function removeBloat(stage: Stage): Promise<void> {
     );
   const content = await readContent(primary);
   await expectReadingJob(stage, primary, { run: 'maintain-tables --plan', code: 3, says: /reindex/ });
-  await expectOnlyChanges(stage, [primary.folder], () => expectJob(stage, primary, { run: 'maintenance' }));
+  await expectOnlyChanges(stage, [primary.folder], () => expectJob(stage, primary, { run: 'maintain-tables' }));
   for (const [connect] of queues) {
     const bytes = Number(await runScript(primary, `${connect}\nSELECT pg_indexes_size('queue');`));
     expect(bytes < 100_000, `the index still has ${bytes} bytes after ${connect}`);
@@ -84,7 +84,7 @@ async function handleManyRelations(stage: Stage): Promise<void> {
   await expectRestoredContent(stage, primary, { ...point, to: 'latest' });
   await expectJob(stage, primary, { run: 'backup prove', says: /readable/ });
   await expectJob(stage, primary, { run: 'scan', says: /no damage/ });
-  await expectJob(stage, primary, { run: 'maintenance' });
+  await expectJob(stage, primary, { run: 'maintain-tables' });
 }
 
 export const upkeepCases: readonly ProductionCase[] = [

@@ -51,7 +51,7 @@ async function lackRoom(world: World): Promise<void> {
   for (const path of [ssd, sorts]) {
     const free = fillUp(path, 1000);
     const output = await expectJob(world, primary, {
-      run: 'maintenance',
+      run: 'maintain-tables',
       code: 3,
       says: /the task needs .* and a reserve/,
     });
@@ -66,7 +66,7 @@ async function lackRoom(world: World): Promise<void> {
   expect(job.output().includes('needs a reserve') && (await readValue(primary, invalidSql)) === '', job.output());
   free();
   await sql(primary, "select setval('brake', 1)");
-  await expectJob(world, primary, { run: 'maintenance', says: /MB freed/ });
+  await expectJob(world, primary, { run: 'maintain-tables', says: /MB freed/ });
 }
 
 async function passOddDatabases(world: World): Promise<void> {
@@ -86,7 +86,7 @@ async function passOddDatabases(world: World): Promise<void> {
   const plan = /reindex bytes\.public\.queue; x[^]*DATABASE_UNREAD\] the database barred/;
   await expectJob(world, primary, { run: 'maintain-tables --plan', code: 3, says: plan });
   await run(primary, "rollback prepared 'forgotten'", 'bytes');
-  await expectJob(world, primary, { run: 'maintenance', code: 3, says: /kB freed[^]*a database cannot be read/ });
+  await expectJob(world, primary, { run: 'maintain-tables', code: 3, says: /kB freed[^]*a database cannot be read/ });
   await expectJob(world, primary, {
     run: 'scan',
     says: /indexes of bytes[^]*Not tested: the order of the indexes of barred/,

@@ -79,7 +79,7 @@ async function vacuumPurgedTables({ rig, servers }: World): Promise<void> {
   await startStandby(world, primary);
   const says = /event_streams.*25 % of its rows.*binary_blob_parts.*97 % of its TOAST.*unlisted.*100 % of its TOAST/s;
   await expectJob(world, primary, { run: 'maintain-tables --plan', says });
-  await expectJob(world, primary, { run: 'maintenance' });
+  await expectJob(world, primary, { run: 'maintain-tables' });
   await untilTrue(
     primary,
     "select sum(n_dead_tup) = 0 from pg_stat_all_tables where relid >= 16384 and schemaname in ('public', 'pg_toast')",
