@@ -27,6 +27,8 @@ async function waitForStatus(stage: Stage, node: string, pattern: RegExp): Promi
 async function waitForFailedStart(stage: Stage, node: string): Promise<void> {
   const query = ['crm_failcount', '--query', '--resource=postgresql', `--node=${node}`];
   await waitUntil(`a start fails on ${node}`, async () => (await stage.must(node, query)).includes('INFINITY'), 90);
+  // Pacemaker follows a failed start with a stop, and a command refuses a state that changes after its plan.
+  await stage.must(node, ['crm_resource', '--wait', '--timeout=90s'], { timeoutMs: 100_000 });
 }
 
 /** Kills the server, and lets Pacemaker try one start, which must fail. */
