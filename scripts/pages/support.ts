@@ -29,8 +29,9 @@ export function formatSupportPage(results: readonly Verdict[], present?: string)
 cfha needs pcs 0.10.8, Pacemaker 2.0.4 and Corosync 3.1, or later versions. Debian 11, Ubuntu 22.04 and Enterprise Linux (EL) 8.4 have them.
 It runs PostgreSQL 13 to 19; [update cfha](../operate/update.md) before you install a later version.
 
-The table shows how far cfha's own tests cover each platform. "Simulated" means that a substitute takes its place; the fence agents are always the
-real ones. Unless your platform is "tested", run [the drills](../operate/verify.md) before you rely on it.
+The table shows what cfha's own tests have proved for this release. Results of earlier releases do not count.
+"Simulated" means that a substitute takes the place of the platform; the fence agents are always the real ones.
+Unless your platform is "tested", run [the drills](../operate/verify.md) before you rely on it.
 
 ${formatTable(['kind', 'platform', 'state', 'with'], listRows(results, present))}
 ## Known limits
@@ -45,10 +46,10 @@ ${formatTable(['kind', 'platform', 'state', 'with'], listRows(results, present))
 
 - EL's own packages and its SELinux policy.
 - Fence devices in hardware or in a cloud. The examples follow fence-agents 4.12.1.
-- pgBackRest outside 2.33 to 2.55.1, Barman outside 2.12 to 3.13.3, and backup stores above 500 GB.
+- Every version of pgBackRest and Barman: each test takes one of those in Debian 11 to 13. Backup stores of hundreds of GB.
 - pgBackRest's repository hosts, Barman's encryption and snapshots, and \`restore-table\` for the tables of extensions.
 - A system disk or block device that hangs, and the manual steps that enlarge a disk or move the WAL.
-- \`pgsql\` and \`cfpgsql\` in one cluster, except for a switchover and a power loss in mode \`async\`.
+- \`pgsql\` and \`cfpgsql\` in one cluster, beyond the minutes of a migration.
 - ManageIQ appliances, Grafana, LDAP directories, log servers, and load balancers other than HAProxy.
 - Pairs of sites outside Debian, with SELinux, or over a link with packet loss or jitter.
 - A region that is a site, with TLS, a WAL archive or \`backup.repository\`.

@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { productFolders } from '../../../scripts/folders.ts';
 import { formatSupportPage } from '../../../scripts/pages/support.ts';
 import { git, resultsFile, root } from '../../harness/checkout.ts';
 import { findRelease } from '../../harness/releases.ts';
@@ -14,16 +15,15 @@ export type Stamp = Pick<Result, 'commit' | 'at'>;
 
 const supportPage = 'docs/start/support.md';
 
-/** Returns git's words for all files but these, and but those that the gate writes. */
-const allBut = (...patterns: readonly string[]): readonly string[] => [
-  '--',
-  '.',
-  ...[resultsFile, supportPage, ...patterns].map((pattern) => `:!${pattern}`),
-];
+/** All files but those that the gate writes. */
+const checkoutFiles = ['--', '.', `:!${resultsFile}`, `:!${supportPage}`];
+
+/** What the executable and the packages are built from, apart from their pages. */
+const buildFiles = ['--', ...productFolders, 'packaging', 'package*.json', 'scripts', ':!scripts/pages'];
 
 /** Throws if the checkout has changes, because a result would then name a commit that was not tested. */
 export function makeStamp(): Stamp {
-  const changes = git('status', '--porcelain', ...allBut()).trimEnd();
+  const changes = git('status', '--porcelain', ...checkoutFiles).trimEnd();
   if (changes !== '') throw new Error(`a recorded result names its commit, so commit these files first:\n${changes}`);
   return { commit: git('rev-parse', '--short=8', 'HEAD').trim(), at: new Date().toISOString().replace(/\.\d+/, '') };
 }
@@ -38,8 +38,8 @@ function compareWith(files: readonly string[]): (commit: string) => boolean {
 
 export const readCandidate = (): Candidate => ({
   since: findRelease().at,
-  isSameBuild: compareWith(allBut('test', '*.md')),
-  isSameCheckout: compareWith(allBut()),
+  isSameBuild: compareWith(buildFiles),
+  isSameCheckout: compareWith(checkoutFiles),
 });
 
 /** `results`: those that count. */
