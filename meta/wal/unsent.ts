@@ -4,6 +4,12 @@
 export const unsentWalPort = 5404;
 export const defaultFetchSeconds = 2;
 
+/**
+ * The default where the promotion fails without that WAL. Giving up then costs the clients a minute, and the watcher of
+ * an overloaded node can be silent for several seconds.
+ */
+export const defaultRequiredFetchSeconds = 15;
+
 const limitAttribute = 'cfha-wal-fetch-timeout';
 
 type Meta = Readonly<Record<string, string>>;

@@ -1,7 +1,7 @@
 // Lets a promotion begin with the WAL that the last primary has written and not sent. No commit is then lost, and that
 // node needs no rewind. docs/decisions/0072
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
-import { defaultFetchSeconds } from '../../../meta/wal/unsent.ts';
+import { defaultFetchSeconds, defaultRequiredFetchSeconds } from '../../../meta/wal/unsent.ts';
 import type { RuleArguments } from '../../decision.ts';
 import { listPeers } from '../../invocation.ts';
 import { isTurnedOffIn } from '../../snapshot.ts';
@@ -44,8 +44,8 @@ function findSource(context: RuleArguments): string | undefined {
 export function fetchUnsentWal(answer: ServerStatus, { snapshot, call }: RuleArguments): readonly Step[] {
   const from = findSource({ snapshot, call });
   if (from === undefined || answer.received === undefined) return [];
-  const limitMs = 1000 * (snapshot.cluster?.fetchSeconds ?? defaultFetchSeconds);
-  const positions = { received: String(answer.received), replayed: String(answer.replayed ?? 0n) };
   const must = isRequired({ snapshot, call });
+  const limitMs = 1000 * (snapshot.cluster?.fetchSeconds ?? (must ? defaultRequiredFetchSeconds : defaultFetchSeconds));
+  const positions = { received: String(answer.received), replayed: String(answer.replayed ?? 0n) };
   return [{ do: 'fetch unsent WAL', from, ...positions, systemId: answer.systemIdentifier, limitMs, must }];
 }

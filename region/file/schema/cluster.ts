@@ -18,7 +18,7 @@ import {
 import { defaultHealthySeconds } from '../../../lib/pacemaker/placement/preference.ts';
 import { hoursPattern, weekdays } from '../../../lib/units/time-window.ts';
 import { parseTimeZone } from '../../../lib/units/time-zone.ts';
-import { defaultFetchSeconds } from '../../../meta/wal/unsent.ts';
+import { defaultFetchSeconds, defaultRequiredFetchSeconds } from '../../../meta/wal/unsent.ts';
 import { defaultStorageLimitSeconds, minStorageLimitSeconds } from '../../../meta/watcher.ts';
 import { routeSchema } from './storage.ts';
 import { nodeTlsSchema } from './tls.ts';
@@ -62,7 +62,7 @@ export const storageTimeoutKey = forService(
 export const walFetchTimeoutKey = key(
   duration('seconds', [1, 3600]).optional(),
   'seconds after which a promotion gives up [fetching the unsent WAL](concepts/failover.md#when-only-postgresql-crashes) of a crashed primary; in mode `async` only seconds in which nothing arrives count',
-  String(defaultFetchSeconds),
+  `${defaultFetchSeconds}; in mode \`async\` ${defaultRequiredFetchSeconds}`,
 );
 
 export const readersVipKey = key(

@@ -123,11 +123,13 @@ export async function cutHandover({ stage, folder }: Scene): Promise<void> {
 }
 
 /** The transfer takes four times `cluster.wal_fetch_timeout`. */
-export async function fetchSlowly({ stage }: Scene): Promise<void> {
+export async function fetchSlowly({ stage, folder }: Scene): Promise<void> {
+  folder.set({ 'cluster.wal_fetch_timeout': 3 });
+  await folder.expectExit(0, 'apply region.yaml --yes');
   const primary = await findPrimary(stage);
   const before = drop('tcp sport 5404 limit rate over 1 mbytes/second drop');
   const { lost, log, isRewound } = await crash(stage, {
-    tail: addBallast(8) + marks,
+    tail: addBallast(12) + marks,
     end: 'kill -KILL $postmaster',
     before,
   });

@@ -15,7 +15,6 @@ export type Scene = Readonly<{ stage: Stage; folder: Folder }>;
 const keys = {
   // The nodes and the clients share this machine.
   'cluster.token': 8000,
-  'cluster.wal_fetch_timeout': 15,
   backup: {},
   'agent.parameters.socketdir': '/var/run/postgresql',
   'postgres.archive': { directory: '/srv/wal', mount: { from: '/dev/archive', type: 'ext4' } },
