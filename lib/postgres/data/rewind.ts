@@ -64,17 +64,20 @@ export function parseLastCommonCheckpoint({ code, stdout, stderr }: Result): {
   return { at, timeline: Number(timeline) };
 }
 
-/**
- * Returns true if a failed pg_rewind may succeed at a second attempt, for example after a lost connection or a full
- * disk. The function looks for error messages of libpq and of the operating system, in the C locale.
- */
+/** Messages of libpq and of the operating system, in the C locale. */
+const transientErrors = [
+  /could not connect|connection to (the )?server/,
+  // PostgreSQL 13 prints a refused or unanswered login without a word about the connection.
+  /fatal: (FATAL: |timeout expired)/,
+  /could not (receive data from|send data to) server/,
+  /server closed|terminating connection/,
+  /SSL SYSCALL|SSL connection has been closed/,
+  /No space left/,
+];
+
+/** Returns true if a failed pg_rewind may succeed at a second attempt, as after a lost connection or a full disk. */
 export function isTransientFailure({ stderr, failure }: Result): boolean {
-  return (
-    failure !== undefined ||
-    /could not connect|connection to server|server closed|terminating connection|SSL SYSCALL|SSL connection has been closed|No space left/i.test(
-      stderr,
-    )
-  );
+  return failure !== undefined || transientErrors.some((pattern) => pattern.test(stderr));
 }
 
 /** Returns the segment of the local pg_wal that a failed pg_rewind has missed; undefined after any other result. */
