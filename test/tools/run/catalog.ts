@@ -4,8 +4,7 @@ import type { Sources } from '../../harness/cache/sources.ts';
 import { readStore, writeStore } from '../../harness/cache/store.ts';
 import { inLanes } from '../../harness/suite/case.ts';
 import type { Entry } from '../../harness/suite/entry.ts';
-import { isCounted } from './expiry.ts';
-import { readCandidate } from './gate.ts';
+import { isCounted, type Candidate } from './expiry.ts';
 import type { Part } from './parts.ts';
 import { mustRunNode } from './process.ts';
 import { readResults, type Result } from './results.ts';
@@ -13,15 +12,25 @@ import { readResults, type Result } from './results.ts';
 /** `counted`: the last result, unless it has expired. An expired one still tells how long the case takes. */
 export type Listed = Entry & Readonly<{ part: Part; last?: Result | undefined; counted?: Result | undefined }>;
 
-export async function readCatalog(parts: readonly Part[], sources: Sources): Promise<readonly Listed[]> {
+/** Without a candidate, no result counts. */
+export async function readCatalog(
+  parts: readonly Part[],
+  sources: Sources,
+  candidate?: Candidate,
+): Promise<readonly Listed[]> {
   const entries = new Map<Part, readonly Entry[]>();
   await inLanes(parts, availableParallelism(), async (part) => void entries.set(part, await listCases(part, sources)));
-  const [cases, candidate] = [readResults(), readCandidate()];
+  const cases = readResults();
   return parts.flatMap((part) => {
     const results = new Map(cases.filter((one) => one.part === part.name).map((one) => [one.name, one]));
     return (entries.get(part) ?? []).map((entry) => {
       const last = results.get(entry.name);
-      return { ...entry, part, last, counted: last && isCounted(entry, last, candidate) ? last : undefined };
+      return {
+        ...entry,
+        part,
+        last,
+        counted: last && candidate && isCounted(entry, last, candidate) ? last : undefined,
+      };
     });
   });
 }

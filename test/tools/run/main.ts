@@ -21,7 +21,7 @@ import {
 import { claimAllCores, claimCore, claimTestbeds } from '../../harness/testbed/host/claims.ts';
 import { findPart, readCommandLine, type Request } from './command-line.ts';
 import { holdExecutable } from '../../harness/cache/executable.ts';
-import { closeGate, makeStamp } from './gate.ts';
+import { closeGate, makeStamp, readCandidate } from './gate.ts';
 import { playJob, playUnlessPassed } from './job.ts';
 import { estimateSeconds, placeOf } from './lanes.ts';
 import { parts as allParts, type Part } from './parts.ts';
@@ -31,6 +31,10 @@ import { playJobs } from './queue.ts';
 import { formatStatus } from './status.ts';
 
 const omitBench = (all: readonly Listed[]): readonly Listed[] => all.filter(({ level }) => level !== 'bench');
+
+/** Only a run that records or judges results needs the history, which a shallow clone lacks. */
+const listCases = ({ parts, record, status }: Request, sources: Sources): Promise<readonly Listed[]> =>
+  readCatalog(parts, sources, record || status ? readCandidate() : undefined);
 
 function chooseJobs({ extent, label, texts, record }: Request, all: readonly Listed[]): readonly Job[] {
   const make = record ? makeRecordedJobs : makeJobs;
@@ -83,7 +87,7 @@ function printStatus({ extent }: Request, listed: readonly Listed[]): boolean {
 
 async function play(request: Request, sources: Sources): Promise<readonly Outcome[]> {
   const { extent, seed, minutes } = request;
-  const all = await readCatalog(request.parts, sources);
+  const all = await listCases(request, sources);
   const stamp = request.record ? makeStamp() : undefined;
   const jobs = chooseJobs(request, all);
   if (extent === 'fast') return playJobs(jobs, ({ part }) => playUnlessPassed(part, sources));
@@ -95,7 +99,7 @@ async function play(request: Request, sources: Sources): Promise<readonly Outcom
 
 /** Returns true if nothing is due. After a run of all parts without a failure, writes the results of the release. */
 async function judgeGate(request: Request, sources: Sources, hasRunPassed: boolean): Promise<boolean> {
-  const all = await readCatalog(request.parts, sources);
+  const all = await listCases(request, sources);
   const isClear = printStatus(request, all);
   if (isClear && hasRunPassed && request.parts.length === allParts.length)
     closeGate(all.flatMap(({ counted }) => counted ?? []));
@@ -104,7 +108,7 @@ async function judgeGate(request: Request, sources: Sources, hasRunPassed: boole
 
 async function run(request: Request): Promise<boolean> {
   const sources = readCheckout();
-  if (request.status) return printStatus(request, await readCatalog(request.parts, sources));
+  if (request.status) return printStatus(request, await listCases(request, sources));
   mkdirSync(resultsFolder, { recursive: true });
   const outcomes = await play(request, sources);
   printSummary(outcomes);
