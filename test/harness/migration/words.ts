@@ -3,6 +3,7 @@ import { basename } from 'node:path';
 import { attributes } from '../../../meta/attributes.ts';
 import { primaryOf, unhealthy, type Seen } from '../region/seen.ts';
 import { untilHealthy, type Stage } from '../region/stage.ts';
+import { waitUntilSettled } from '../region/words.ts';
 import { whileWriting } from '../region/writing.ts';
 import type { Report } from '../testbed/client/gaps.ts';
 import { passSignal } from '../testbed/processes.ts';
@@ -134,7 +135,7 @@ export async function bringBack(stage: Stage, node: string): Promise<'as it was'
   const primary = stage.otherThan(node);
   const present = new RegExp(`Node ${node}: standby|Online: \\[[^\\]]* ${node} `);
   await waitUntil(`${node} is there`, async () => present.test((await stage.look())?.text ?? ''), 120);
-  await settled(stage);
+  await waitUntilSettled(stage, stage.nodes[0]);
   await shell(stage, node, `rm -f ${tmpdir}/PGSQL.lock`);
   await shell(
     stage,
@@ -148,12 +149,6 @@ export async function bringBack(stage: Stage, node: string): Promise<'as it was'
   await shell(stage, primary, `pcs node unstandby ${node}; pcs resource cleanup postgresql >/dev/null`);
   expect(await streams(stage, 120), `${node} does not stream, even with a base backup`);
   return 'with a base backup';
-}
-
-/** Waits until the cluster has nothing left to do. */
-async function settled(stage: Stage): Promise<void> {
-  const [node] = stage.nodes;
-  await stage.must(node, ['crm_resource', '--wait', '--timeout=90s'], { timeoutMs: 100_000 });
 }
 
 async function streams(stage: Stage, seconds: number): Promise<boolean> {

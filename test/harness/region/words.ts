@@ -10,6 +10,11 @@ export async function waitUntilOffline(stage: Stage, node: string): Promise<void
   await waitUntil(`${node} is offline`, async () => (await stage.look())?.online.includes(node) === false, 60);
 }
 
+/** Waits until the cluster has nothing left to do. */
+export async function waitUntilSettled(stage: Stage, on: string): Promise<void> {
+  await stage.must(on, ['crm_resource', '--wait', '--timeout=90s'], { timeoutMs: 100_000 });
+}
+
 export async function stopNode(stage: Stage, on: string, node: string): Promise<void> {
   await stage.must(on, ['pcs', 'cluster', 'stop', node, '--force']);
 }

@@ -1,7 +1,7 @@
 // cfha rejoin on servers: each means once, and the causes for which it must refuse.
 import { readPair } from '../../harness/endings/ending.ts';
 import { untilHealthy, type Stage } from '../../harness/region/stage.ts';
-import { killPostmaster, shell, sql, whileFailuresLast } from '../../harness/region/words.ts';
+import { killPostmaster, shell, sql, waitUntilSettled, whileFailuresLast } from '../../harness/region/words.ts';
 import type { RegionCase } from '../../harness/suite/on-testbed.ts';
 import { expect, waitUntil } from '../../harness/waiting.ts';
 
@@ -28,7 +28,7 @@ async function waitForFailedStart(stage: Stage, node: string): Promise<void> {
   const query = ['crm_failcount', '--query', '--resource=postgresql', `--node=${node}`];
   await waitUntil(`a start fails on ${node}`, async () => (await stage.must(node, query)).includes('INFINITY'), 90);
   // Pacemaker follows a failed start with a stop, and a command refuses a state that changes after its plan.
-  await stage.must(node, ['crm_resource', '--wait', '--timeout=90s'], { timeoutMs: 100_000 });
+  await waitUntilSettled(stage, node);
 }
 
 /** Kills the server, and lets Pacemaker try one start, which must fail. */
