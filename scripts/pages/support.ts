@@ -1,13 +1,13 @@
 // Generates docs/start/support.md, whose table claims only what test/results.tsv has.
 import type { Result } from '../../test/tools/run/results.ts';
 import { formatTable, type Row } from '../markdown-table.ts';
-import { claims, isPartOf, type Claim } from './support-claims.ts';
+import { claims, isCaseOf, type Claim } from './support-claims.ts';
 
 type Verdict = Pick<Result, 'part' | 'name' | 'verdict'>;
 
 function isProved({ evidence }: Claim, results: readonly Verdict[]): boolean {
-  const groups = evidence.map((own) => results.filter((one) => isPartOf(own, one)));
-  return groups.length > 0 && groups.every((own) => own.length > 0 && own.every(({ verdict }) => verdict === 'passed'));
+  const passed = results.filter(({ verdict }) => verdict === 'passed');
+  return evidence.length > 0 && evidence.every((own) => passed.some((one) => isCaseOf(own, one)));
 }
 
 function listRows(results: readonly Verdict[], present: string | undefined): readonly Row[] {

@@ -85,6 +85,13 @@ export const parts: readonly Part[] = [
     args: ['test/tools/run/commands/run.ts'],
     computes: true,
   },
+  {
+    name: 'contract-support',
+    title: 'each proof of the support page is one case',
+    kind: 'tool',
+    args: ['test/tools/run/proofs.ts'],
+    computes: true,
+  },
   { ...check('contract', 'the JSON has the keys of its snapshot'), computes: true },
   { ...check('shell', 'every shell program that runs on a node (shellcheck)'), computes: true },
   inFastRun({

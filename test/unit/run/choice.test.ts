@@ -72,14 +72,14 @@ test('the rolling run plays each failure with its seed, then lacking proofs, the
     aCase('wal always', 'default'),
     aCase('wal never', 'full'),
     aCase('wal skipped', 'full', { verdict: 'skipped' }),
-    aCase('fencing libvirt', 'full', { commit: 'before a repair' }, ['data-safety']),
+    aCase('fencing libvirt: from cfha init', 'full', { commit: 'before a repair' }, ['data-safety']),
     aCase('feed a', 'full', { verdict: 'failed', seed: 7 }),
     aCase('feed b', 'full', { verdict: 'failed', seed: 8 }),
   ];
   expect(summarize(orderRollingRun(all))).toEqual([
     ['feed a', 7],
     ['feed b', 8],
-    ['fencing libvirt', undefined],
+    ['fencing libvirt: from cfha init', undefined],
     ['wal never,skipped', undefined],
     ['wal old', undefined],
     ['wal new', undefined],
