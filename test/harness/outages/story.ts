@@ -3,7 +3,7 @@ import { statusRecordFile } from '../../../lib/pacemaker/status-record.ts';
 import type { Stage } from '../region/stage.ts';
 import { becomesTrue } from '../waiting.ts';
 import { askNode, takeStep } from './administrator.ts';
-import { readField, withoutFigures, type Answer } from './answer.ts';
+import { readField, tellsOfLoss, withoutFigures, type Answer } from './answer.ts';
 
 /** `lostRows`: the acknowledged rows, each of its own commit, that are missing. */
 export type Incident = Readonly<{ lostRows: number; statusCall?: readonly string[] }>;
@@ -59,7 +59,7 @@ export async function judgeStory(
     return problems.length === 0;
   }, patience);
   stage.say(`STORY: ${lostRows} rows are lost, and ${countTold(statuses)} commits are reported`);
-  for (const { node } of statuses.filter((answer) => listLosses(answer).length > 0))
+  for (const { node } of statuses.filter(tellsOfLoss))
     await takeStep(stage, { kind: 'command', node, text: 'cfha confirm-loss' });
   return problems;
 }

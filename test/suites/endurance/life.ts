@@ -15,8 +15,8 @@ import { collectErrors, judgeErrors } from './judges/logs.ts';
 import { judgePiles, takeInventory, type Inventory } from './judges/piles.ts';
 import { recover } from './judges/recovery.ts';
 import { judgeRestore } from './judges/restore.ts';
-import { judgeLoss, judgeWait } from './judges/writes.ts';
-import { locateCa, type Region } from './region.ts';
+import { judgeLoss, judgeSlots, judgeWait } from './judges/writes.ts';
+import { locateCa, synchronisesSlots, type Region } from './region.ts';
 import { commitPayment, installWorkload, judgeClients, renewWorkload, startWorkload } from './workload.ts';
 
 /** The region between two events. `rows`: all that the writing clients have left so far. */
@@ -56,6 +56,7 @@ async function playEvent(before: State, event: Event, number: number): Promise<O
   const rows = await countRows(state.region, state.primary);
   const gone = before.rows + report.acknowledged - report.missing - rows;
   problems.push(...judgeLoss(event, report, before.answers), ...(gone > 0 ? [`${gone} older rows are lost`] : []));
+  problems.push(...judgeSlots(event, synchronisesSlots(state.region.shape), state.answers));
   problems.push(...(await judgeStory(state.region.stage, { lostRows: report.missing })));
   return { state: { ...state, rows }, report, problems, obeyed };
 }

@@ -3,7 +3,7 @@ import { switchover } from '../../suites/endurance/events/commands.ts';
 import { crash } from '../../suites/endurance/events/faults.ts';
 import { judgeErrors, listErrors } from '../../suites/endurance/judges/logs.ts';
 import { judgePiles } from '../../suites/endurance/judges/piles.ts';
-import { judgeLoss, judgeWait } from '../../suites/endurance/judges/writes.ts';
+import { judgeLoss, judgeSlots, judgeWait } from '../../suites/endurance/judges/writes.ts';
 import type { Report } from '../../harness/testbed/client/gaps.ts';
 
 const report = (figures: Partial<Report>) => ({ missing: 0, longestOwnGap: 0, ...figures }) as Report;
@@ -27,6 +27,15 @@ describe('the judge of writes', () => {
     [switchover, 'the commits that are not yet replicated (now 8 kB)', 1],
   ])('allows a loss only in a failure that the status has not called safe (%#)', (event, loss, problems) => {
     expect(judgeLoss(event, report({ missing: 3 }), promising(loss))).toHaveLength(problems);
+  });
+
+  it.each([
+    [crash, false, 0],
+    [crash, true, 1],
+    [switchover, false, 1],
+  ])('allows the loss of a slot only in a failure, and only without a copy (%#)', (event, hasCopy, problems) => {
+    const text = 'Warning:  a failover has lost the replication slots subscriber [CHANGES_MISSED]';
+    expect(judgeSlots(event, hasCopy, [{ node: 'db1', beganMs: 0, endedMs: 0, code: 3, text }])).toHaveLength(problems);
   });
 });
 

@@ -1,5 +1,5 @@
-// What the writing client may lose, and how long it may wait. Pure.
-import { readField, type Answer } from '../../../harness/outages/answer.ts';
+// What the clients may lose, and how long the writing one may wait. Pure.
+import { readField, tellsOfLostSlots, type Answer } from '../../../harness/outages/answer.ts';
 import type { Report } from '../../../harness/testbed/client/gaps.ts';
 import type { Event, Wait } from '../events/event.ts';
 
@@ -19,4 +19,9 @@ export function judgeWait({ waitsLike }: Event, { longestOwnGap }: Report, young
 export function judgeLoss({ isFailure }: Event, { missing }: Report, before: readonly Answer[]): readonly string[] {
   const isPromised = before.some((answer) => readField(answer, 'Lost on a failure now').startsWith('nothing'));
   return missing > 0 && (isPromised || isFailure !== true) ? [`${missing} acknowledged rows are lost`] : [];
+}
+
+/** `after`: the nodes' answers after the event. Only a failure may cost a slot, and only one without a copy. */
+export function judgeSlots({ isFailure }: Event, hasCopy: boolean, after: readonly Answer[]): readonly string[] {
+  return after.some(tellsOfLostSlots) && (hasCopy || isFailure !== true) ? ['the replication slot is lost'] : [];
 }
