@@ -3,7 +3,7 @@ import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path';
 import { parseDocument } from 'yaml';
 import type { Stage } from '../region/stage.ts';
-import { expect } from '../waiting.ts';
+import { expect, untilFits } from '../waiting.ts';
 
 /** `text`: both outputs. */
 export type Printed = Readonly<{ code: number; stdout: string; text: string }>;
@@ -25,9 +25,12 @@ export type Folder = Readonly<{
   formatCall: (line: string, ...more: readonly string[]) => readonly string[];
   /** Runs that call, and prints it with its output. */
   cfha: (line: string, ...more: readonly string[]) => Promise<Printed>;
-  /** The same; returns both outputs, and throws for another exit code. */
+  /** The same; returns both outputs, and throws for another exit code. Waits if a scheduled job is in the way. */
   expectExit: (code: number, line: string, ...more: readonly string[]) => Promise<string>;
 }>;
+
+/** The timers of the nodes follow the real clock, so any test can meet their jobs. */
+const jobRuns = /\(pid \d+, since \S+\) runs on this node\. Wait for it/;
 
 /** Replaces the owner's folder with one that has the stage's region file and passwords. */
 export function createFolder(stage: Stage, owner: string): Folder {
@@ -64,7 +67,8 @@ export function openFolder(stage: Stage, owner: string): Folder {
       return { code, stdout, text: stdout + stderr };
     },
     expectExit: async (wanted, ...words) => {
-      const { code, text } = await folder.cfha(...words);
+      const isAnswered = ({ code, text }: Printed): boolean => code === wanted || !jobRuns.test(text);
+      const { code, text } = await untilFits('the scheduled job ends', () => folder.cfha(...words), isAnswered);
       expect(code === wanted, `cfha ${words.join(' ')}: exit code ${code}, not ${wanted}`);
       return text;
     },
