@@ -11,16 +11,17 @@ import { untilFits } from '../../../harness/waiting.ts';
 import type { Scene } from './region.ts';
 
 async function awaitTold(stage: Stage, commits: readonly number[]): Promise<void> {
+  const isLost = commits.length > 0;
   for (const node of stage.nodes) {
     const read = async () => parseStatusJson((await stage.on(node, ['cfha', 'status', '--json'])).stdout);
-    const { todo } = (await untilFits(
+    await untilFits(
       `${node} tells the losses [${commits.join()}]`,
       read,
       (status) =>
-        status?.code === (commits.length > 0 ? 3 : 0) &&
-        status.discarded?.map((one) => one.commits).join() === commits.join(),
-    )) ?? { todo: '' };
-    assert.equal(todo.includes('cfha confirm-loss'), commits.length > 0, todo);
+        status?.code === (isLost ? 3 : 0) &&
+        status.discarded?.map((one) => one.commits).join() === commits.join() &&
+        status.todo.includes('cfha confirm-loss') === isLost,
+    );
   }
 }
 
