@@ -13,6 +13,8 @@ export type Event = Readonly<{
   waitsLike?: Wait;
   /** The primary fails, so that mode async may lose its last commits. */
   isFailure?: true;
+  /** The primary stops in order, but its watcher stops first, and so cannot hand the slots over. */
+  isShutdown?: true;
   /** Returns the region if the event has changed its description. */
   play: (scene: Scene) => Promise<Region> | Promise<void>;
 }>;

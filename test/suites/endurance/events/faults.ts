@@ -82,7 +82,7 @@ export const faults: readonly Event[] = [
     play: (scene) => replace(scene, scene.primary, { script: `kill -KILL $(child ' wiki ')`, sql: checkpointerSql }),
   },
   { name: 'the primary loses its cable', waitsLike: 'power loss', isFailure: true, play: cutPrimary },
-  { name: 'the primary reboots', waitsLike: 'power loss', play: failOverBy(reboot) },
+  { name: 'the primary reboots', waitsLike: 'power loss', isShutdown: true, play: failOverBy(reboot) },
   { name: 'the standby’s postmaster is killed', waitsLike: 'power loss', play: restartStandbyBy(killPostmaster) },
   { name: 'the standby loses its power', waitsLike: 'power loss', play: loseStandby },
   { name: 'the standby reboots', waitsLike: 'power loss', play: restartStandbyBy(reboot) },

@@ -21,7 +21,8 @@ export function judgeLoss({ isFailure }: Event, { missing }: Report, before: rea
   return missing > 0 && (isPromised || isFailure !== true) ? [`${missing} acknowledged rows are lost`] : [];
 }
 
-/** `after`: the nodes' answers after the event. Only a failure may cost a slot, and only one without a copy. */
-export function judgeSlots({ isFailure }: Event, hasCopy: boolean, after: readonly Answer[]): readonly string[] {
-  return after.some(tellsOfLostSlots) && (hasCopy || isFailure !== true) ? ['the replication slot is lost'] : [];
+/** `after`: the nodes' answers after the event. Only an unplanned failover may cost a slot, one without a copy. */
+export function judgeSlots(event: Event, hasCopy: boolean, after: readonly Answer[]): readonly string[] {
+  const isPlanned = event.isFailure !== true && event.isShutdown !== true;
+  return after.some(tellsOfLostSlots) && (hasCopy || isPlanned) ? ['the replication slot is lost'] : [];
 }
