@@ -89,7 +89,7 @@ export const parts: readonly Part[] = [
     name: 'contract-support',
     title: 'each proof of the support page is one case',
     kind: 'tool',
-    args: ['test/tools/run/proofs.ts'],
+    args: ['test/tools/run/proofs/run.ts'],
     computes: true,
   },
   { ...check('contract', 'the JSON has the keys of its snapshot'), computes: true },
