@@ -15,7 +15,10 @@ import { installPackages } from '../../harness/suite/debian-packages.ts';
 /** Returns all that the command prints, and then its exit code. */
 async function runLb({ root }: Server, postgres: object, words: string): Promise<string> {
   const file = join(root, 'region.yaml');
-  writeFileSync(file, JSON.stringify({ ...recordedRegion, postgres: { ...recordedRegion.postgres, ...postgres } }));
+  writeFileSync(
+    file,
+    JSON.stringify({ ...recordedRegion, tls: 'none', postgres: { ...recordedRegion.postgres, ...postgres } }),
+  );
   for (const name of ['fencing', 'replication', 'owner'])
     writeFileSync(join(root, `${name}.password`), `${name}-secret\n`, { mode: 0o600 });
   const printed: string[] = [];

@@ -89,6 +89,7 @@ async function pipelineRequests({ root, port }: Server): Promise<void> {
     '--address=127.0.0.1',
     `--port=${port}`,
     `--socket=${root}`,
+    '--user=nobody',
     '--allow=192.0.2.1',
     '--allow=192.0.2.2',
   ];
