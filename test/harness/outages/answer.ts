@@ -13,7 +13,7 @@ export type Answer = Readonly<{
 /** Returns the text after a label, with its continuation lines; empty if the answer lacks the label. */
 export function readField(
   { text }: Answer,
-  label: 'Writable' | 'Lost on a failure now' | 'Failover works' | 'Discarded' | 'Warning' | 'To do',
+  label: 'Writable' | 'Lost on a failure now' | 'Failover works' | 'Discarded' | 'To do',
 ): string {
   return new RegExp(`^${label}: +(.*(?:\\n {8,}.*)*)`, 'm').exec(text)?.[1] ?? '';
 }
@@ -21,21 +21,17 @@ export function readField(
 export const promisesFailover = (answer: Answer): boolean => readField(answer, 'Failover works').startsWith('yes');
 export const advisesWaiting = (answer: Answer): boolean => /^wait\b/i.test(readField(answer, 'To do'));
 
-const lostSlots = '[CHANGES_MISSED]';
+const listWarnings = ({ text }: Answer): readonly string[] => text.match(/^Warning:.*(?:\n {8,}.*)*/gm) ?? [];
+const isOfLostSlots = (warning: string): boolean => warning.endsWith('[CHANGES_MISSED]');
 
-export const tellsOfLostSlots = (answer: Answer): boolean => readField(answer, 'Warning').includes(lostSlots);
+export const tellsOfLostSlots = (answer: Answer): boolean => listWarnings(answer).some(isOfLostSlots);
 export const tellsOfLoss = (answer: Answer): boolean =>
   readField(answer, 'Discarded') !== '' || tellsOfLostSlots(answer);
-
-function hasOtherWarning({ text }: Answer): boolean {
-  const warnings = text.match(/^Warning:.*(?:\n {8,}.*)*/gm) ?? [];
-  return warnings.flatMap((one) => one.split('\n')).some((line) => !line.endsWith(lostSlots));
-}
 
 /** A loss of commits or slots keeps the exit code 3 until it is confirmed, which the judges do last. */
 export const isHealed = (answer: Answer): boolean =>
   answer.code === 0 ||
-  (answer.code === 3 && tellsOfLoss(answer) && promisesFailover(answer) && !hasOtherWarning(answer));
+  (answer.code === 3 && tellsOfLoss(answer) && promisesFailover(answer) && listWarnings(answer).every(isOfLostSlots));
 
 export function isGreen(answers: readonly Answer[], nodes: readonly string[]): boolean {
   return nodes.every((name) => answers.some((one) => one.node === name && isHealed(one)));

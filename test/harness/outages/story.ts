@@ -3,10 +3,13 @@ import { statusRecordFile } from '../../../lib/pacemaker/status-record.ts';
 import type { Stage } from '../region/stage.ts';
 import { becomesTrue } from '../waiting.ts';
 import { askNode, takeStep } from './administrator.ts';
-import { readField, tellsOfLoss, withoutFigures, type Answer } from './answer.ts';
+import { readField, tellsOfLoss, tellsOfLostSlots, withoutFigures, type Answer } from './answer.ts';
 
-/** `lostRows`: the acknowledged rows, each of its own commit, that are missing. */
-export type Incident = Readonly<{ lostRows: number; statusCall?: readonly string[] }>;
+/**
+ * `lostRows`: the acknowledged rows, each of its own commit, that are missing. `hasSlots`: clients read replication
+ * slots, whose loss the caller judges.
+ */
+export type Incident = Readonly<{ lostRows: number; hasSlots?: boolean; statusCall?: readonly string[] }>;
 
 /** The watchers give each other their log lines some time after an event. */
 const patience = { seconds: 120, everyMs: 2000 };
@@ -39,7 +42,7 @@ function readPageEvents({ code, text }: Answer): string {
 /** Call this on a healthy region or pair. Returns the problems, and confirms the losses for the next incident. */
 export async function judgeStory(
   stage: Stage,
-  { lostRows, statusCall = ['cfha', 'status'] }: Incident,
+  { lostRows, hasSlots = false, statusCall = ['cfha', 'status'] }: Incident,
 ): Promise<readonly string[]> {
   const ask = (nodes: readonly string[], call: readonly string[]) =>
     Promise.all(nodes.map((node) => askNode(stage, node, call)));
@@ -52,6 +55,9 @@ export async function judgeStory(
     const told = countTold(statuses);
     problems = [
       ...(told < lostRows ? [`${lostRows} acknowledged rows are lost, but the status tells ${told} commits`] : []),
+      ...(!hasSlots && statuses.some(tellsOfLostSlots)
+        ? ['the status tells of lost slots, but no client had one']
+        : []),
       ...describeDifference('status', statuses, summarize),
       ...describeDifference('history', await ask(peers, ['cfha', 'history', '--json']), ({ text }) => text),
       ...describeDifference('page', await ask(peers, ['cat', statusRecordFile]), readPageEvents),

@@ -57,7 +57,7 @@ async function playEvent(before: State, event: Event, number: number): Promise<O
   const gone = before.rows + report.acknowledged - report.missing - rows;
   problems.push(...judgeLoss(event, report, before.answers), ...(gone > 0 ? [`${gone} older rows are lost`] : []));
   problems.push(...judgeSlots(event, synchronisesSlots(state.region.shape), state.answers));
-  problems.push(...(await judgeStory(state.region.stage, { lostRows: report.missing })));
+  problems.push(...(await judgeStory(state.region.stage, { lostRows: report.missing, hasSlots: true })));
   return { state: { ...state, rows }, report, problems, obeyed };
 }
 
