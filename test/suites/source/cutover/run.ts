@@ -44,7 +44,10 @@ async function followAndMove(old: OldServer): Promise<void> {
     await expectCfha(stage, 0, 'bootstrap');
     await breakAndMendStream(old);
     await expectCfha(stage, 0, 'cutover', '--plan');
-    expectText(await expectCfha(stage, 0, 'cutover', '--rehearse'), /has found no difference.*Expected downtime/);
+    expectText(
+      await expectCfha(stage, 0, 'cutover', '--rehearse'),
+      /no difference but the accepted ones\. Expected downtime/,
+    );
     expect(await old.isWritable(), 'the plan has stopped the old server');
     expectText(await expectCfha(stage, 0, 'cutover', '--yes'), /Clients may start now[^]*that the region is healthy/);
   });
