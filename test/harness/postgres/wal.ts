@@ -21,20 +21,35 @@ function nameOf(timeline: number, segment: number): string {
   return `${hex(timeline)}${hex(Math.floor(segment / perLog))}${hex(segment % perLog)}`;
 }
 
-/** The timelines of a server up to one of them, from its history file. */
-export function timelinesOf(data: string, timeline: number): number[] {
+type Timeline = Readonly<{ id: number; firstSegment: number }>;
+
+function locateSegment(position: string): number {
+  const [high = 0, low = 0] = position.split('/').map((digits) => Number.parseInt(digits, 16));
+  return Math.floor((high * 0x100000000 + low) / segmentBytes);
+}
+
+/** The timelines of a server up to one of them, from its history file. Each line has a timeline and its end. */
+export function timelinesOf(data: string, timeline: number): Timeline[] {
   const file = join(data, 'pg_wal', `${hex(timeline)}.history`);
   const lines = timeline > 1 && existsSync(file) ? readFileSync(file, 'utf8').split('\n') : [];
-  return [...lines.filter((line) => /^\d/.test(line)).map((line) => Number(line.split(/\s/)[0])), timeline];
+  const ended = lines.filter((line) => /^\d/.test(line)).map((line) => line.split(/\s/));
+  const ids = [...ended.map(([id]) => Number(id)), timeline];
+  return ids.map((id, n) => ({ id, firstSegment: locateSegment(ended[n - 1]?.[1] ?? '0/0') }));
 }
 
-/** The file of a segment: of the newest timeline that has one, for it begins with a copy of what was before. */
-function segmentOf(data: string, timelines: readonly number[], segment: number): Buffer | undefined {
-  const timeline = timelines.findLast((id) => existsSync(join(data, 'pg_wal', nameOf(id, segment))));
-  return timeline === undefined ? undefined : readFileSync(join(data, 'pg_wal', nameOf(timeline, segment)));
+/**
+ * The file of a segment: of the newest timeline that has one, for it begins with a copy of what was before. A file from
+ * before its timeline's start is left from an abandoned timeline of the same number.
+ */
+function segmentOf(data: string, timelines: readonly Timeline[], segment: number): Buffer | undefined {
+  const file = timelines
+    .filter(({ firstSegment }) => firstSegment <= segment)
+    .map(({ id }) => join(data, 'pg_wal', nameOf(id, segment)))
+    .findLast((path) => existsSync(path));
+  return file === undefined ? undefined : readFileSync(file);
 }
 
-export type Wal = { readonly data: string; readonly timelines: readonly number[] };
+export type Wal = { readonly data: string; readonly timelines: readonly Timeline[] };
 
 /** The first position below `end` at which they differ, as far back as both have files; undefined: they do not. */
 export function firstDifference(local: Wal, other: Wal, end: number): number | undefined | 'nothing to compare' {
