@@ -200,8 +200,14 @@ const ofVersion: Readonly<Record<number, string>> = {
     CREATE TABLE odd.since_14 (spans int4multirange, own odd.span_multirange, packed text COMPRESSION pglz, endless numeric);
     INSERT INTO odd.since_14 VALUES ('{[1,2),[5,)}', '{}', repeat('a', 9000), 'Infinity');
     CREATE FUNCTION odd.since_14() RETURNS int8 BEGIN ATOMIC SELECT count(*) FROM odd.since_14; END;`,
-  15: `
-    CREATE COLLATION odd.since_15 (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
+  // conda-forge builds PostgreSQL 15 and 16 without ICU.
+  15: String.raw`
+    SELECT EXISTS (SELECT FROM pg_collation WHERE collname = 'und-x-icu') AS has_icu \gset
+    \if :has_icu
+      CREATE COLLATION odd.since_15 (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
+    \else
+      CREATE COLLATION odd.since_15 FROM "C";
+    \endif
     CREATE TABLE odd.since_15 (rounded numeric(2, -3) UNIQUE NULLS NOT DISTINCT, caseless text COLLATE odd.since_15 UNIQUE);
     INSERT INTO odd.since_15 VALUES (NULL, 'a'), (12345, 'B');`,
   18: `

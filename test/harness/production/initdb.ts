@@ -43,8 +43,10 @@ export function drawInitdbChoices(random: Random): InitdbChoices {
 export function prepareInitdbOptions(choices: InitdbChoices, major: number): readonly string[] {
   const { segmentMb, locale, hasGroupAccess, superuser } = choices;
   if (locale === 'German') ensureGermanLocale();
+  // PostgreSQL 16 comes from conda-forge, which builds it without ICU.
+  const isMissing = major < locales[locale].since || (locale === 'ICU' && major === 16);
   return [
-    ...locales[major < locales[locale].since ? 'C.UTF-8' : locale].options,
+    ...locales[isMissing ? 'C.UTF-8' : locale].options,
     ...(hasGroupAccess ? ['--allow-group-access'] : []),
     `--wal-segsize=${segmentMb}`,
     `--username=${superuser}`,

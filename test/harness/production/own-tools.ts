@@ -16,13 +16,19 @@ async function runTool(tool: string, { folder, port = 5432, major }: Server, opt
 /** A SET belongs to the next object. PostgreSQL 14 has given each range type a multirange type. */
 const notOfObject = /^(SET | +multirange_type_name ).*\n/gm;
 
+/** From 16 on, the server names the columns of a view of one table without the table. */
+const omitTableNames = (sql: string): string => sql.replaceAll(/\b(hen|egg|steps|counted)\./g, '');
+
 /** Returns the statements of a dump, by the object that they define. catalog.ts describes the schema public. */
 export async function readDefinitions(server: Server): Promise<[key: string, value: string][]> {
   const dump = await runTool('pg_dump', server, ['--schema-only', '--restrict-key=key']);
   const entries = dump.matchAll(/^-- Name: (.*); Type: (.*); Schema: .*\n--\n([^]*?)(?=^--\n)/gm);
   return [...entries]
     .filter(([, name]) => name !== 'public' && name !== 'SCHEMA public')
-    .map(([, name, type, sql = '']) => [`dump of ${type} ${name}`, sql.replaceAll(notOfObject, '').trim()]);
+    .map(([, name, type, sql = '']) => [
+      `dump of ${type} ${name}`,
+      omitTableNames(sql.replaceAll(notOfObject, '')).trim(),
+    ]);
 }
 
 /** Throws if a table or an index is damaged. amcheck reads tables from version 1.3 on, that of PostgreSQL 14. */
