@@ -12,9 +12,23 @@ export type Command = Readonly<{ file: string; args: readonly string[] }>;
 
 const longestMs = 2 ** 31 - 1; // of a timer
 
+/**
+ * At a shutdown, systemd stops all processes of the node for a moment. nsenter then stops too, and gets no SIGCONT,
+ * because it is outside the node. It would never reap its child, and the node could neither boot again nor die.
+ */
+function keepRunning(child: ChildProcess): void {
+  const { pid, spawnfile } = child;
+  if (pid === undefined || spawnfile !== 'nsenter') return;
+  // child.kill would mark the child as killed.
+  const timer = setInterval(() => process.kill(pid, 'SIGCONT'), 1000).unref();
+  child.once('exit', () => clearInterval(timer));
+}
+
 /** Starts a command; its streams are for the caller. */
 export function start(command: Command, options: SpawnOptions = {}): ChildProcess {
-  return spawn(command.file, [...command.args], options);
+  const child = spawn(command.file, [...command.args], options);
+  keepRunning(child);
+  return child;
 }
 
 /** The exit code of a child as a shell would tell it, also of one that has ended. */
@@ -32,6 +46,7 @@ export function exitCode(child: ChildProcess): Promise<number> {
 /** Runs a command to its end; a code other than 0 is a result, not an error. */
 export async function run(command: Command, options: RunOptions = {}): Promise<Outcome> {
   const child = spawn(command.file, [...command.args], { cwd: options.cwd, env: options.env, stdio: 'pipe' });
+  keepRunning(child);
   const end = exitCode(child);
   child.stdin.on('error', () => undefined); // the command may end without reading its input
   child.stdin.end(options.input ?? '');
