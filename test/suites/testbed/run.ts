@@ -112,8 +112,9 @@ const powerAndNetwork: readonly Check[] = [
     },
   ],
   [
-    'a reboot from inside comes back without the addresses it had taken',
+    'a reboot from inside ends a running command, and comes back without the addresses it had taken',
     async () => {
+      const running = testbed.exec('db2', ['sleep', '600']);
       await on('db2', 'ip address add 10.77.0.100/24 dev eth0; touch /run/before; systemctl reboot');
       const back = await becomesTrue(
         async () =>
@@ -121,7 +122,7 @@ const powerAndNetwork: readonly Check[] = [
         { seconds: 150 }, // pcsd that has just started may miss the SIGTERM: systemd then waits 90 s before it kills
       );
       await testbed.power('on', 'db2');
-      return back && (await on('db2', 'ip -4 -o address show eth0 | wc -l')) === '1';
+      return back && (await running).code !== 0 && (await on('db2', 'ip -4 -o address show eth0 | wc -l')) === '1';
     },
   ],
   [
