@@ -68,7 +68,7 @@ const splitNames = (text: string): readonly string[] => text.split(/\s+/);
 const crates: readonly UnlistedLibraries[] = [
   {
     names: splitNames(`addr2line adler2 anyhow bytes-str calendrical_calculations diplomat-runtime dlmalloc gimli
-      hashbrown indexmap libc miniz_oxide num-bigint num-integer num-traits object once_cell parking_lot_core regex
+      hashbrown indexmap itoa libc miniz_oxide num-bigint num-integer num-traits object once_cell parking_lot_core regex
       regex-automata regex-syntax rust-std rustc-demangle rustc-hash scoped-tls serde serde_core serde_json
       temporal_capi temporal_rs timezone_provider triomphe unicode-width uuid wasm-bindgen wasm-bindgen-futures`),
     licence: 'Apache-2.0',
@@ -87,6 +87,7 @@ const crates: readonly UnlistedLibraries[] = [
   mit('phf_shared', 'Copyright (c) 2014-2022 Steven Fackler, Yuki Okushi'),
   mit('serde-wasm-bindgen', 'Copyright (c) 2019 Cloudflare, Inc.'),
   { names: ['smartstring'], licence: 'MPL-2.0', notice: ['Source: https://github.com/bodil/smartstring'] },
+  { names: ['swc_sourcemap'], licence: 'BSD-3-Clause', notice: ['Copyright (c) Armin Ronacher, Sentry, swc-project'] },
 ];
 
 export const unlistedLibraries: readonly UnlistedLibraries[] = [...ofNode, ...ofV8, ...ofLief, ...crates];

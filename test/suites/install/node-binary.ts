@@ -7,17 +7,20 @@ import { readFileSync } from 'node:fs';
 const otherNames = {
   abseil: 'absl',
   dragonbox: 'jkj',
+  fast_float: 'simdjson_fast_float',
   icu: 'CollatorSpec',
   inspector_protocol: 'crdtp v8_crdtp',
   merve: 'lexer',
   'rust-std': 'alloc compiler_builtins core panic_unwind std',
+  swc: `hstr swc_common swc_ecma_ast swc_ecma_codegen swc_ecma_parser swc_ecma_transforms_base
+    swc_ecma_transforms_typescript swc_ecma_utils swc_ts_fast_strip`,
   'tl-expected': 'tl',
   utfcpp: 'utf8',
   v8: 'cppgc disasm heap unibrow v8_inspector',
   zlib: 'zlib_internal',
 };
 const libraryByName = new Map(
-  Object.entries(otherNames).flatMap(([library, names]) => names.split(' ').map((name) => [name, library])),
+  Object.entries(otherNames).flatMap(([library, names]) => names.split(/\s+/).map((name) => [name, library])),
 );
 
 /** The namespaces of Node.js itself and of the C++ compiler. */
