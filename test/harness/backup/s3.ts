@@ -5,9 +5,9 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ensureCondaPackage, findMicromamba } from '../postgres/installations.ts';
 import { say } from '../suite/case.ts';
+import { Skip } from '../suite/skip.ts';
 import { cacheRoot } from '../testbed/layout.ts';
 import { exitCode, must } from '../testbed/processes.ts';
-import { Refusal } from '../testbed/refusal.ts';
 import { expect, waitUntil } from '../waiting.ts';
 
 /** `host`: the name in the certificate. `launch`: starts a program in the network of the clients. */
@@ -32,7 +32,7 @@ const [port, bucket, accessKey] = [19_443, 'backups', 'cfha-test'];
 
 async function ensureMinio(): Promise<string> {
   const [micromamba, dir] = [findMicromamba(), join(cacheRoot, 'minio')];
-  if (micromamba === undefined) throw new Refusal('MinIO cannot be installed: put micromamba on PATH');
+  if (micromamba === undefined) throw new Skip('needs MinIO: put micromamba on PATH');
   await ensureCondaPackage({ micromamba, name: 'minio-server', dir }, say);
   return join(dir, 'bin/minio');
 }

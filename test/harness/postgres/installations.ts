@@ -2,10 +2,10 @@
 // cache of the testbed.
 import { accessSync, constants, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
+import { Skip } from '../suite/skip.ts';
 import { cacheRoot } from '../testbed/layout.ts';
 import { whileLocked } from '../testbed/host/lock.ts';
 import { must } from '../testbed/processes.ts';
-import { Refusal } from '../testbed/refusal.ts';
 import { unpackUnstableBuild } from './unstable-build.ts';
 
 /** The major versions that a region can have. */
@@ -24,25 +24,21 @@ type Source = Readonly<
   { source: 'debian' | 'unstable'; bin: string } | { source: 'conda-forge'; bin: string; micromamba: string }
 >;
 
-/**
- * Returns where the programs of a major version are, or can be installed. Throws if this machine has no way to get
- * them.
- */
+/** Returns where the programs of a major version are, or can be installed; undefined if this machine cannot get them. */
 export function findInstallation(
   major: InstallableVersion,
   { debian = '/usr/lib/postgresql', path = process.env['PATH'] ?? '' } = {},
-): Source {
+): Source | undefined {
   const packaged = join(debian, String(major), 'bin');
   if (existsSync(join(packaged, 'postgres'))) return { source: 'debian', bin: packaged };
   if (major > newestOfCondaForge)
     return { source: 'unstable', bin: join(locateUnstableBuild(major), `usr/lib/postgresql/${major}/bin`) };
   const micromamba = findMicromamba(path);
-  if (micromamba !== undefined)
-    return { source: 'conda-forge', bin: join(cacheRoot, `postgresql-${major}`, 'bin'), micromamba };
-  throw new Refusal(
-    `PostgreSQL ${major} is not installed: install Debian's package postgresql-${major}, or put micromamba on PATH`,
-  );
+  if (micromamba === undefined) return undefined;
+  return { source: 'conda-forge', bin: join(cacheRoot, `postgresql-${major}`, 'bin'), micromamba };
 }
+
+export const isInstallable = (major: InstallableVersion): boolean => findInstallation(major) !== undefined;
 
 export const findMicromamba = (path = process.env['PATH'] ?? ''): string | undefined =>
   path
@@ -62,6 +58,7 @@ function isExecutable(file: string): boolean {
 /**
  * Returns the directory with the programs of a major version, such as initdb and postgres. Installs another build
  * once if Debian's packages are missing. Every user can run the programs, which find their libraries beside them.
+ * Skips the case if this machine cannot get them.
  */
 export async function ensureInstallation(
   major: InstallableVersion,
@@ -69,6 +66,7 @@ export async function ensureInstallation(
   places?: Parameters<typeof findInstallation>[1],
 ): Promise<string> {
   const found = findInstallation(major, places);
+  if (found === undefined) throw new Skip(`needs PostgreSQL ${major}: put micromamba on PATH`);
   if (found.source === 'conda-forge')
     await ensureCondaPackage(
       { micromamba: found.micromamba, name: `postgresql=${major}`, dir: join(found.bin, '..') },

@@ -1,14 +1,17 @@
 // What PostgreSQL's own tools say about the database with every kind of object: pg_dump and pg_amcheck.
 import { join } from 'node:path';
-import { ensureInstallation } from '../postgres/installations.ts';
+import { ensureInstallation, isInstallable, type MajorVersion } from '../postgres/installations.ts';
 import { must } from '../testbed/processes.ts';
 import { everyKindDatabase } from './every-kind.ts';
 
 export type Server = Readonly<{ folder: string; port?: number; major: number }>;
 
-/** One version of the tools reads all servers, so that the dumps before and after an upgrade are equal. */
+/**
+ * One version of the tools reads all servers, so that the dumps before and after an upgrade are equal. A machine that
+ * cannot get it has only one version anyway.
+ */
 async function runTool(tool: string, { folder, port = 5432, major }: Server, options: readonly string[]) {
-  const programs = await ensureInstallation(major > 18 ? 19 : 18);
+  const programs = await ensureInstallation(major < 18 && isInstallable(18) ? 18 : (major as MajorVersion));
   const login = ['-h', folder, '-p', String(port), '-U', 'postgres', '-d', everyKindDatabase];
   return must(join(programs, tool), [...login, ...options]);
 }

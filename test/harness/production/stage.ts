@@ -4,7 +4,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import { crc32 } from 'node:zlib';
 import type { Rig } from '../agent/side.ts';
 import { makeFolder, makeWorld, stopWorld, type World } from '../backup/servers.ts';
-import { ensureInstallation, type MajorVersion } from '../postgres/installations.ts';
+import { ensureInstallation, isInstallable, type MajorVersion } from '../postgres/installations.ts';
 import { say, type Case } from '../suite/case.ts';
 import { takeTurn, type Level } from '../suite/entry.ts';
 import type { Options } from '../suite/options.ts';
@@ -27,8 +27,8 @@ export type Slot = Readonly<{ rig: Rig; n: number }>;
 const usualVersions: readonly MajorVersion[] = [13, 15, 18];
 
 /**
- * Successive seeds give a case each of its versions, once with every feature and once with a drawn combination.
- * `--postgres` selects one version, also an unusual one.
+ * Successive seeds give a case each of its versions that this machine can get, once with every feature and once with a
+ * drawn combination. `--postgres` selects one version, also an unusual one.
  */
 export function dealVersions(cases: readonly ProductionCase[], { postgres }: Options): readonly Case<Slot>[] {
   return cases
@@ -39,7 +39,8 @@ export function dealVersions(cases: readonly ProductionCase[], { postgres }: Opt
       covers,
       play: async ({ rig, n }, { seed, keep }) => {
         const turn = seed + crc32(name);
-        const major = postgres ?? takeTurn(versions, turn);
+        const available = versions.filter(isInstallable);
+        const major = postgres ?? takeTurn(available.length > 0 ? available : versions, turn);
         const isDrawn = takeTurn([false, true], Math.floor(turn / versions.length));
         say(`-- PostgreSQL ${major}, ${isDrawn ? 'drawn' : 'all'} features`);
         const programs = await ensureInstallation(major, say);

@@ -4,6 +4,7 @@ import { countVerdicts, type Counts, type Verdict } from './counts.ts';
 import type { Entry } from './entry.ts';
 import { recordResult } from './ledger.ts';
 import type { Options } from './options.ts';
+import { Skip } from './skip.ts';
 
 /** `World` is what the test is played on: servers, a region on a testbed, a pair of sites. */
 export type Case<World> = Entry &
@@ -11,9 +12,6 @@ export type Case<World> = Entry &
     /** Returns the problems, each in a line, or throws one. */
     play: (world: World, options: Options) => Promise<readonly string[]> | Promise<void>;
   }>;
-
-/** Thrown by a test that cannot run here. The message is the reason. */
-export class Skip extends Error {}
 
 export type Say = (line: string) => void;
 

@@ -2,7 +2,8 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
-import { findInstallation } from '../../harness/postgres/installations.ts';
+import { ensureInstallation, findInstallation } from '../../harness/postgres/installations.ts';
+import { Skip } from '../../harness/suite/skip.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'installations-'));
 afterAll(() => rmSync(root, { recursive: true }));
@@ -24,6 +25,8 @@ test('Debian’s programs come first, then those that micromamba can install', (
   });
 });
 
-test('without either, the error names both ways', () => {
-  expect(() => findInstallation(13, { debian, path: '/nowhere' })).toThrow(/postgresql-13, or put micromamba on PATH/);
+test('without either, the case is skipped with the remedy', async () => {
+  const installing = ensureInstallation(13, undefined, { debian, path: '/nowhere' });
+  await expect(installing).rejects.toBeInstanceOf(Skip);
+  await expect(installing).rejects.toThrow('needs PostgreSQL 13: put micromamba on PATH');
 });

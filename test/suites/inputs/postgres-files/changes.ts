@@ -23,7 +23,8 @@ import {
   reach,
   type Server,
 } from '../../../harness/bootstrap/server.ts';
-import { Skip, type Case } from '../../../harness/suite/case.ts';
+import type { Case } from '../../../harness/suite/case.ts';
+import { Skip } from '../../../harness/suite/skip.ts';
 import { buildConfigurationTest, parseConfigurationVerdict } from '../../../../bootstrap/server/configuration-test.ts';
 import { localExec } from '../../../../lib/host/processes/spawn.ts';
 import { addConfigurationFindings } from '../../../../bootstrap/preflight/findings/settings/configuration.ts';
