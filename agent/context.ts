@@ -15,6 +15,7 @@ import type { PrefetchedCib } from './look/prefetch.ts';
 import { programPath, type Exec } from '../lib/host/processes/exec.ts';
 import { execAs, listGroups, type User } from '../lib/host/identity.ts';
 import { localNameArgv } from '../lib/pacemaker/attributes.ts';
+import { findMainConfig } from '../lib/postgres/settings/main-config.ts';
 import { advertisedActions } from '../meta/actions.ts';
 import {
   calculateTimeoutMarginMs,
@@ -183,7 +184,7 @@ function readFileFacts({ config, pgdata }: AgentCall['parameters'], user: User):
 /** The postmaster notes its arguments in postmaster.opts, and removes postmaster.pid when it ends. */
 function wasStartedWith(config: string, pgdata: string): boolean {
   const options = readText(`${pgdata}/postmaster.opts`) ?? '';
-  return options.includes(`"config_file=${config}"`) && exists(`${pgdata}/postmaster.pid`);
+  return findMainConfig(options) === config && exists(`${pgdata}/postmaster.pid`);
 }
 
 /**

@@ -10,9 +10,9 @@ import { executeClosureStep } from '../address/closure.ts';
 import { executeEarlyAddressStep } from '../address/early.ts';
 import {
   changeIncludeLines,
+  prepareConfigForStart,
   reloadWholeConfiguration,
   restoreIncludeLines,
-  restoreIncludesForStart,
 } from './configuration.ts';
 import { executeFileStep, prepareDirectories } from './files.ts';
 import { archiveFirstSegment, findStartFailure, promoteServer, startServer } from './pg-ctl.ts';
@@ -60,7 +60,7 @@ export async function executeStep(step: Step, context: ActionContext, cache: Act
       return prepareDirectories(step, context);
     case 'start server':
       return (
-        (await restoreIncludesForStart(step, context)) ?? {
+        (await prepareConfigForStart(step, context)) ?? {
           preparations: [await pauseSummarizerBeforeStart(context), await tidyPreparedFiles(context)],
           ...(await startServer(step, context, cache)),
         }

@@ -3,8 +3,8 @@
 // include line.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
-import { asServiceUser, asTargetOwner } from '../../lib/host/files/as-owner.ts';
-import { extendFile, readText, rewriteFile } from '../../lib/host/files/disk.ts';
+import { asPathOwner, asServiceUser, asTargetOwner } from '../../lib/host/files/as-owner.ts';
+import { extendFile, readText, replaceFile, rewriteFile } from '../../lib/host/files/disk.ts';
 import type { FileWriter } from '../../lib/host/processes/activity.ts';
 import { formatErrorMessage } from '../../lib/host/system-error.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
@@ -16,6 +16,7 @@ import {
 } from '../look/configuration/includes.ts';
 import { readLostIncludes } from '../look/files.ts';
 import type { Reason } from '../reasons.ts';
+import { buildAgentConfigPath, formatAgentConfig, needsAgentConfig } from '../rules/settings/agent-config.ts';
 import { addIncludeLines, changeIncludeLine } from '../rules/settings/include-line.ts';
 import { describeStep, type IncludedFile, type Step } from '../steps.ts';
 import type { NamedStep, StepOutcome } from './outcome.ts';
@@ -99,13 +100,28 @@ async function awaitWriter(context: ActionContext): Promise<FileWriter | undefin
 }
 
 /**
- * Returns a failure if a line is missing and cannot be restored. The server would start without the settings of that
- * file.
+ * Restores lost include lines, and writes the agent's config_file. Returns a failure if the server would start without
+ * the settings of a file.
  */
-export async function restoreIncludesForStart(step: Step, context: ActionContext): Promise<StepOutcome | undefined> {
+export async function prepareConfigForStart(step: Step, context: ActionContext): Promise<StepOutcome | undefined> {
   const lost = readLostIncludes(context);
-  const message = lost.length === 0 ? undefined : await include(lost, context);
+  const message = (lost.length === 0 ? undefined : await include(lost, context)) ?? writeAgentConfig(context);
   return message === undefined ? undefined : { failed: buildFailure(step, message) };
+}
+
+/** Returns why the file could not be written. A file with the right text stays, because the disk may be full. */
+function writeAgentConfig({ call, user }: ActionContext): string | undefined {
+  if (!needsAgentConfig(call)) return undefined;
+  const path = buildAgentConfigPath(call);
+  const text = formatAgentConfig(call);
+  try {
+    asPathOwner(path, user, () => {
+      if (readText(path) !== text) replaceFile(path, text, { ...user, mode: 0o644 });
+    });
+    return undefined;
+  } catch (error) {
+    return formatErrorMessage(error);
+  }
 }
 
 /**

@@ -20,6 +20,7 @@ import { buildAgentConnectionTarget } from '../look/local-connection.ts';
 import { addDiskCause, markServerLog, readServerLog } from '../look/recovery/cause.ts';
 import type { RecoveryMemory } from '../look/recovery/facts.ts';
 import type { Reason } from '../reasons.ts';
+import { listAgentConfigSettings, needsAgentConfig } from '../rules/settings/agent-config.ts';
 import type { SettingOverride } from '../steps.ts';
 import { describeProgramExit, type NamedStep, type StepOutcome } from './outcome.ts';
 import { buildServerEnvironment, buildServerPath, withOomProtection } from './server-environment.ts';
@@ -40,12 +41,15 @@ function hasWaitedInVain({ code }: Result, startedMs: number, seconds: number): 
  */
 function buildServerOptions(step: NamedStep<'start server'>, { call }: ActionContext): string {
   const { config, pghost, start_opt: own } = call.parameters;
-  const ours = (step.overrides ?? []).map(({ name, value }) => `-c ${quoted(`${name}=${value}`)}`);
+  const ours = [
+    ...(needsAgentConfig(call) ? listAgentConfigSettings(call) : []),
+    ...(step.overrides ?? []).map(({ name, value }) => `${name}=${value}`),
+  ];
   return [
-    `-c config_file=${quoted(config)}`,
+    needsAgentConfig(call) ? '' : `-c config_file=${quoted(config)}`,
     pghost === '' ? '' : `-h ${quoted(pghost)}`,
     own,
-    ...ours,
+    ...ours.map((setting) => `-c ${quoted(setting)}`),
     ...buildRecoverySourceOptions(step),
   ]
     .filter(Boolean)

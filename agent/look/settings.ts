@@ -15,6 +15,7 @@ import { controlDataArgv } from '../../lib/postgres/data/controldata.ts';
 import { parsePrimaryLimits, type StandbyLimits } from '../../lib/postgres/settings/standby-limits.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { isReplicated } from '../invocation.ts';
+import { buildAgentConfigPath, formatAgentConfig, needsAgentConfig } from '../rules/settings/agent-config.ts';
 import { addIncludeLines, changeIncludeLine } from '../rules/settings/include-line.ts';
 import { formatRecoveryConf } from '../rules/settings/recovery-conf.ts';
 import { needsConfiguredSettings } from '../rules/settings/read-condition.ts';
@@ -46,10 +47,11 @@ export async function readEffectiveSettings(
   control?: Result,
 ): Promise<ConfiguredSettings> {
   try {
+    const given = pid === undefined ? undefined : readServerCommandLine(pid);
     return {
-      settings: asServiceUser(context.user, () => readRelevantSettings(context, pid === undefined)),
+      settings: asServiceUser(context.user, () => readRelevantSettings(context, given)),
       limits: await readPrimaryLimits(context, control),
-      ...(pid === undefined ? {} : { given: Object.keys(readServerCommandLine(pid)) }),
+      ...(given === undefined ? {} : { given: Object.keys(given) }),
     };
   } catch (error) {
     if (error instanceof UnreadableSettings) return { unreadable: error.message };
@@ -77,14 +79,16 @@ async function readPrimaryLimits(
 }
 
 /**
- * Reads the settings in `relevantSettingNames`. With `beforeStart`, the result includes the settings in the files that
- * the start is about to write.
+ * Reads the settings in `relevantSettingNames`. `given`: the command line of the running server. Without one, the result
+ * includes the settings in the files that the start is about to write.
  */
-function readRelevantSettings({ call }: ActionContext, beforeStart: boolean): Settings {
+function readRelevantSettings({ call }: ActionContext, given: Settings | undefined): Settings {
   const { config, pgdata, start_opt: startOptions, ctl_opt: ctlOptions } = call.parameters;
-  const read = beforeStart ? createReaderWithPendingFiles(call) : configReader.read;
+  const read = given === undefined ? createReaderWithPendingFiles(call) : configReader.read;
+  const agentConfig = buildAgentConfigPath(call);
+  const hasAgentConfig = given === undefined ? needsAgentConfig(call) : given['config_file']?.value === agentConfig;
   const all = {
-    ...readConfigFiles(config, pgdata, { ...configReader, read }),
+    ...readConfigFiles(hasAgentConfig ? agentConfig : config, pgdata, { ...configReader, read }),
     ...parseServerOptions(extractServerOptions(ctlOptions), 'ctl_opt'),
     ...parseServerOptions(startOptions, 'start_opt'),
   };
@@ -111,6 +115,7 @@ function createReaderWithPendingFiles(call: ActionContext['call']): ConfigReader
   const recovery = `${tmpdir}/recovery.conf`;
   const names = `${tmpdir}/rep_mode.conf`;
   return (file) => {
+    if (file === buildAgentConfigPath(call)) return { text: formatAgentConfig(call) };
     if (file === recovery) return { text: formatRecoveryConf(call) };
     if (file === names && mode === 'sync') return { text: formatRepModeConf([]) };
     const found = configReader.read(file);

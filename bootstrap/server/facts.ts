@@ -3,6 +3,7 @@ import { healthRole } from '../../lib/postgres/server/health-role.ts';
 import { parseServerOptions } from '../../lib/postgres/settings/config-files.ts';
 import { standbyLimitNames } from '../../lib/postgres/settings/standby-limits.ts';
 import { isNoPauseSql } from '../../lib/postgres/summarizer/pause-line.ts';
+import { mainConfigSql } from '../../lib/postgres/settings/main-config.ts';
 import { agentFilePattern } from '../../meta/agent-names.ts';
 import type { InvalidLine } from '../../region/access/access-merge.ts';
 import { listAgentParameters, type RegionSpec } from '../../region/file/schema.ts';
@@ -103,7 +104,7 @@ export function formatServerFactsSql(spec: RegionSpec, formerRoles: readonly Wan
   return `DO $$ BEGIN PERFORM FROM pg_file_settings; END $$;
 SELECT json_build_object(
   'standby', pg_is_in_recovery(),
-  'paths', (SELECT json_object_agg(name, setting) FROM pg_settings WHERE name IN ('config_file', 'hba_file', 'ident_file')),
+  'paths', json_build_object('config_file', ${mainConfigSql}, 'hba_file', current_setting('hba_file'), 'ident_file', current_setting('ident_file')),
   'invalid', (SELECT json_agg(json_build_object('line', line_number, 'error', error)) FROM pg_hba_file_rules l
               WHERE error IS NOT NULL AND type IS NULL AND coalesce(to_jsonb(l)->>'file_name', '') IN ('', current_setting('hba_file'))),
   'pending', (SELECT json_agg(json_build_object('name', name, 'now', current_setting(name), 'next', coalesce(written, boot_val),
@@ -118,7 +119,7 @@ SELECT json_build_object(
     WHERE sourcefile !~ '${agentFilePattern}' AND ${isNoPauseSql} AND (sourcefile NOT LIKE '%/cfha.conf' OR refusal IS NOT NULL)),
   'use', ${formatServerUseSql(true)},
   'unloaded', (SELECT json_agg(file ORDER BY file) FROM (
-      SELECT sourcefile AS file FROM pg_file_settings UNION SELECT current_setting('config_file') UNION SELECT current_setting('hba_file')
+      SELECT sourcefile AS file FROM pg_file_settings UNION SELECT ${mainConfigSql} UNION SELECT current_setting('hba_file')
       UNION SELECT setting FROM pg_settings WHERE name IN ('ssl_cert_file', 'ssl_key_file', 'ssl_ca_file') AND setting <> '' AND current_setting('ssl') = 'on') f
     WHERE file !~ '${agentFilePattern}' AND (pg_stat_file(file, true)).modification > pg_conf_load_time()),
   'roles', (SELECT json_object_agg(rolname, coalesce(rolpassword, '')) FROM pg_authid

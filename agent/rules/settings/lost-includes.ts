@@ -1,6 +1,6 @@
 // Restores include lines while the server runs, for example after configuration management has replaced
-// postgresql.conf. After a reload without these lines, the region's settings are gone, a standby stops streaming, and a
-// primary's commits wait for no standby.
+// postgresql.conf. After a reload without these lines, the region's settings are gone, and a standby stops streaming. On
+// a primary that runs without the agent's config_file (agent-config.ts), commits then wait for no standby.
 import { lookAgainAfter, type Decision, type RuleArguments } from '../../decision.ts';
 import { isReplicated, listPeers, type AgentCall } from '../../invocation.ts';
 import type { Reason } from '../../reasons.ts';

@@ -1,4 +1,5 @@
 // Reads the settings of a running server, and those of a new instance. The calls are the service user's.
+import { basename } from 'node:path';
 import * as z from 'zod';
 import { withScratchDirectory } from '../../../lib/host/files/directories.ts';
 import { makeDirectory, readText, replaceFile } from '../../../lib/host/files/disk.ts';
@@ -7,6 +8,7 @@ import { findLastLine } from '../../../lib/host/hosts.ts';
 import { getOwnIdentity } from '../../../lib/host/identity.ts';
 import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
 import { OperationalError, type Command, type Exec } from '../../../lib/host/processes/exec.ts';
+import { agentConfigName } from '../../../lib/postgres/settings/main-config.ts';
 import type { Client } from '../../source/copy/clients.ts';
 import { askPsql } from '../../source/look/answers.ts';
 import { parseRows } from '../../source/look/source-facts.ts';
@@ -155,7 +157,8 @@ export function parseServer(answers: ServerAnswers): FormerServer & { readonly o
   ]);
   const all = new Map([...toValues(rows), ...shown]);
   const config = all.get('config_file');
-  const data = all.get('data_directory');
+  const inside = `${all.get('data_directory') ?? ''}/postgresql.conf`;
+  const isInsideIncluded = basename(config ?? '') === agentConfigName && rows.some(({ file }) => file === inside);
   const [connections] = parseRows(z.number(), answers.connections);
   return {
     definitions,
@@ -163,7 +166,7 @@ export function parseServer(answers: ServerAnswers): FormerServer & { readonly o
     isComplete: config !== undefined,
     configured,
     altered: [...lines, ...rows].filter(({ file }) => file.endsWith('/postgresql.auto.conf')).map(({ name }) => name),
-    isConfigOutside: config !== `${data ?? ''}/postgresql.conf`,
+    isConfigOutside: config !== inside && !isInsideIncluded,
     use: parseRows(serverUseSchema, answers.use)[0] ?? { ...noUse, connections },
     ofAgent: toValues(ofServer.filter(({ file }) => isAgentFile(file))),
   };

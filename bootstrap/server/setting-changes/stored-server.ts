@@ -10,6 +10,7 @@ import { recordOf } from '../../../lib/record-schema.ts';
 import { chosenSettingsHeading, parseValues } from '../server-settings.ts';
 import type { StateFiles } from '../../../lib/postgres/data/state-files.ts';
 import type { ServerUse, ReplicationSlot } from './server-use.ts';
+import { mainConfigSetting } from '../../../lib/postgres/settings/main-config.ts';
 import { isAgentFile, selectValues, type Definitions, type FormerServer, type Values } from './former-server.ts';
 import { listDefaults } from './server-reader.ts';
 
@@ -48,7 +49,9 @@ function readConfiguration(files: StateFiles): { readonly values: Values; readon
 /** A last start without TCP was one for maintenance, such as that of an interrupted bootstrap. */
 function readStartOptions(files: StateFiles): Values {
   const options = toValues(parseServerOptions(readText(files, 'postmaster.opts'), 'postmaster.opts'));
-  return options.get('listen_addresses') === '' ? new Map() : options;
+  return options.get('listen_addresses') === ''
+    ? new Map()
+    : selectValues(options, (name) => name !== mainConfigSetting);
 }
 
 /** Returns the settings that `cfha backup take` has recorded, wherever their files were. */

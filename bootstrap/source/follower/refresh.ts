@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { dirname } from 'node:path';
 import { makePrivateDirectory } from '../../../lib/host/files/tree.ts';
 import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
+import { mainConfigSql } from '../../../lib/postgres/settings/main-config.ts';
 import { openRemoteFiles } from '../access/server-files.ts';
 import { selectRows } from '../copy/clients.ts';
 import { writePrivateFile } from '../copy/programs.ts';
@@ -13,7 +14,7 @@ import { barFiles, isBarInclude } from '../shutdown/bar.ts';
 
 // A file of the data directory that sets nothing is the same in the copy.
 const filesSql = `SELECT substr(file, length(data) + 2) AS name FROM (SELECT current_setting('data_directory') AS data) place,
-  LATERAL (SELECT sourcefile FROM pg_file_settings UNION SELECT current_setting('config_file') UNION SELECT data || '/postgresql.auto.conf') files (file)
+  LATERAL (SELECT sourcefile FROM pg_file_settings UNION SELECT ${mainConfigSql} UNION SELECT data || '/postgresql.auto.conf') files (file)
 WHERE starts_with(file, data || '/') AND (pg_stat_file(file, true)).size IS NOT NULL`;
 
 const fileSchema = z.object({ name: z.string().refine((name) => !name.split('/').includes('..')) });

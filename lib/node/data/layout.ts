@@ -9,6 +9,7 @@ import { OperationalError } from '../../host/processes/exec.ts';
 import { limits } from '../../limits.ts';
 import { readStorage, type Layout } from '../../postgres/data/layout.ts';
 import { listConfigFiles, UnreadableSettings } from '../../postgres/settings/config-files.ts';
+import { findMainConfig } from '../../postgres/settings/main-config.ts';
 import { getUserName } from './places.ts';
 
 export const layoutSchema: z.ZodType<Layout> = z.object({
@@ -30,7 +31,7 @@ export function readLayout(pgdata: string, config = ''): Layout {
 export function findConfig(data: string): string {
   const inside = join(data, 'postgresql.conf');
   const options = exists(inside) ? '' : (readText(join(data, 'postmaster.opts')) ?? '');
-  return /.*"(?:--|-c)?config[_-]file=([^"]+)"/.exec(options)?.[1] ?? inside;
+  return findMainConfig(options) ?? inside;
 }
 
 function listPresentFiles(config: string, data: string): readonly string[] {

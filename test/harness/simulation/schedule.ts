@@ -75,6 +75,8 @@ export type Schedule = {
   readonly reader?: boolean;
   /** True with go_alone=never. */
   readonly strict?: boolean;
+  /** True: the servers run without the agent's config_file, as after an adoption. No seed draws that. */
+  readonly unguarded?: boolean;
 };
 
 export type Wanted = {

@@ -46,6 +46,8 @@ export type Server = {
   /** synchronous_standby_names as backends and walsenders have it, and as the checkpointer has it. */
   names: string;
   checked: string;
+  /** True if the server was started with the agent's config_file, which includes rep_mode.conf itself. */
+  isGuarded?: boolean;
   /** True if the checkpointer has last read a configuration without its include lines. */
   lacksIncludes?: boolean;
   /** When the postmaster last read the configuration, and when the checkpointer will have read it too. */

@@ -12,6 +12,8 @@ export const everywhere: readonly Deviation[] = [
   // A server does not need its resource's parameters, and the kernel must not kill it when memory runs out.
   { id: 'D53', where: / · server [^ /]+ inherited$/ },
   { id: 'D54', where: / · server [^ /]+ oom$/ },
+  // Whatever postgresql.conf says, commits wait for the standby.
+  { id: 'D66', where: / · file [^ /]+\/tmp\/cfpgsql\.conf( owner and mode)?$/ },
   // What lies in the service user's directory is made by that user.
   { id: 'D64', where: / · file [^ /]+\/tmp(\/(PGSQL\.lock|xlog_note\.\d+))? owner and mode$/ },
   // A stop that was interrupted after the server's end is completed when it is called again.

@@ -123,5 +123,5 @@ it('sync: a checkpointer that has read a half-written configuration lets no comm
     { at: 90_000, kind: 'power lost', node: 'the primary', ms: 30_000 },
   ] as const;
   const schedule = { seed: 270_157_622, jitter: 835_704_649, mode: 'sync', nodes: 3, watcher: true, faults } as const;
-  expect(simulate(schedule).violation).toBeUndefined();
+  expect(simulate({ ...schedule, unguarded: true }).violation).toBeUndefined();
 });

@@ -1,6 +1,7 @@
 // Carrying out the agent's steps in the simulated world.
 import type { Reason } from '../../../../agent/reasons.ts';
 import { rogueLockText } from '../../../../agent/rules/election/timeline-record.ts';
+import { listGuardedFiles } from '../../../../agent/rules/settings/agent-config.ts';
 import { parseLogicalWaitConf } from '../../../../agent/rules/sync/logical-wait.ts';
 import { describeRepModeConf, formatRepModeConf } from '../../../../agent/rules/sync/sync-names.ts';
 import type { ServerOrder } from '../../../../agent/snapshot.ts';
@@ -88,7 +89,8 @@ function startServer(step: NamedStep<'start server'>, { world, node, ordered, do
   checkStandbyStart(world, node);
   node.files.included ||= node.files.names !== undefined;
   ordered({ to: 'start', isDone });
-  start(world, node, isDone ? report : () => undefined);
+  const isGuarded = world.schedule.unguarded !== true && listGuardedFiles(node.call).includes('rep_mode.conf');
+  start(world, node, isDone ? report : () => undefined, { isGuarded });
   if (step.isolated === true) node.server.isolated = true;
   if (!isDone) done(undefined);
 }

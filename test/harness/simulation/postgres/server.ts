@@ -114,8 +114,10 @@ function replayLocalWal(world: World, node: Node): void {
   onServer(world, node, { ms: span(world, 500, 15_000), run: finish });
 }
 
+const readsRepMode = ({ server, files }: Node): boolean => files.included || server.isGuarded === true;
+
 /** `done` is called once: it is ready, or it has died before. */
-export function start(world: World, node: Node, done: (ready: boolean) => void): void {
+export function start(world: World, node: Node, done: (ready: boolean) => void, { isGuarded = false } = {}): void {
   const { server, files } = node;
   if (server.up) return done(true);
   server.up = true;
@@ -125,8 +127,9 @@ export function start(world: World, node: Node, done: (ready: boolean) => void):
   server.isolated = !files.hasPrimary;
   server.cleanShutdown = false;
   server.loadedAt = server.checkedAt = world.now;
-  server.names = server.checked = files.included ? settingIn(files.repMode) : '';
-  server.lacksIncludes = !files.included;
+  server.isGuarded = isGuarded;
+  server.names = server.checked = readsRepMode(node) ? settingIn(files.repMode) : '';
+  server.lacksIncludes = !readsRepMode(node);
   server.awaited = (files.logicalWait ?? []).join(', ');
   recover(world, node, {
     ms: node.slowDisk ? span(world, 2000, 12_000) : span(world, 200, 1500),
@@ -171,7 +174,7 @@ function endCleanly(world: World, node: Node): void {
 export function reload(world: World, node: Node): void {
   const { server } = node;
   if (!server.up) return;
-  const configured = (): string => (node.files.included ? settingIn(node.files.repMode) : '');
+  const configured = (): string => (readsRepMode(node) ? settingIn(node.files.repMode) : '');
   const postmaster = span(world, 1, 60);
   onServer(world, node, {
     ms: postmaster,
@@ -192,7 +195,7 @@ export function reload(world: World, node: Node): void {
 function takeNames(world: World, node: Node, names: string): void {
   if (names !== node.server.checked) tell(world, node.name, `commits now wait for ${names === '' ? 'nobody' : names}`);
   node.server.checked = names;
-  node.server.lacksIncludes = !node.files.included;
+  node.server.lacksIncludes = !readsRepMode(node);
   release(world, node);
 }
 

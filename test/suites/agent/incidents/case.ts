@@ -9,7 +9,9 @@ export type Say = (line: string) => void;
 export type Setup = 'function' | 'servers' | 'testbed';
 
 /** A case takes milliseconds, seconds or minutes, depending on its setup. */
-export const levels: Readonly<Record<Setup, Level>> = { function: 'release', servers: 'full', testbed: 'full' };
+const levels: Readonly<Record<Setup, Level>> = { function: 'release', servers: 'full', testbed: 'full' };
+
+export const levelOf = ({ level, setup }: Case): Level => level ?? levels[setup];
 
 /** Text or a snapshot goes into a function. */
 export type FunctionContext = Readonly<{ say: Say }>;
@@ -33,6 +35,8 @@ type About = Readonly<{
   kind: number;
   /** A sentence: subject and behaviour. */
   title: string;
+  /** By default the level of its setup. */
+  level?: Level;
 }>;
 
 export type FunctionCase = About &

@@ -6,7 +6,7 @@ import type { Rig } from '../../../harness/agent/side.ts';
 import type { Stage } from '../../../harness/region/stage.ts';
 import { say, type Case as Test } from '../../../harness/suite/case.ts';
 import type { RegionCase } from '../../../harness/suite/on-testbed.ts';
-import { levels, type Case, type FunctionCase, type ServersCase, type TestbedCase } from './case.ts';
+import { levelOf, type Case, type FunctionCase, type ServersCase, type TestbedCase } from './case.ts';
 import { watchRegion, type Change } from './region.ts';
 import type { Result } from './result.ts';
 
@@ -23,7 +23,7 @@ function testOf<World>(one: Case, play: (world: World) => Promise<string>): Test
   const { number, kind, setup, title } = one;
   return {
     name: labelOf(one),
-    level: levels[setup],
+    level: levelOf(one),
     play: async (world) => {
       const start = performance.now();
       const outcome = await limitTime(minutes[setup], () => play(world)).then(

@@ -10,7 +10,7 @@ import { onServers } from '../../../harness/suite/on-servers.ts';
 import type { Options } from '../../../harness/suite/options.ts';
 import { runSuite } from '../../../harness/suite/suite.ts';
 import { readCases } from './all-cases.ts';
-import { levels, type Case, type Setup } from './case.ts';
+import { levelOf, type Case, type Setup } from './case.ts';
 import { closeServers, functionTest, labelOf, openServers, results, serversTest, type Servers } from './play.ts';
 import { countsOf, tableText, type Result } from './result.ts';
 
@@ -52,7 +52,7 @@ async function play(chosen: readonly Entry[], options: Options): Promise<Counts 
 await runSuite({
   cases: (await readCases())
     .filter(({ setup }) => setup !== 'testbed')
-    .map((report) => ({ name: labelOf(report), level: levels[report.setup], report })),
+    .map((report) => ({ name: labelOf(report), level: levelOf(report), report })),
   play,
   summary: () => tableText(results),
 });

@@ -31,6 +31,21 @@ const show = async (pair: Cluster, node: string, name: string): Promise<string |
 const readLoadTime = async (pair: Cluster): Promise<string | undefined> =>
   (await pair.ask<{ at: string }>('n1', 'select pg_conf_load_time()::text as at'))[0]?.at;
 
+/** Holds the standby's WAL receiver, and sees a commit wait for it. */
+async function expectCommitToWait(pair: Cluster): Promise<void> {
+  const [receiver] = await pair.ask<{ pid: number }>('n2', 'select pid from pg_stat_wal_receiver');
+  assert(receiver !== undefined, 'n2 does not stream');
+  process.kill(receiver.pid, 'SIGSTOP');
+  const commit = pair.ask('n1', "select pg_logical_emit_message(true, 'work', 'x')");
+  const waiting = "select 1 from pg_stat_activity where wait_event = 'SyncRep'";
+  try {
+    await waitUntil('the commit waits', async () => (await pair.ask('n1', waiting)).length === 1, 10);
+  } finally {
+    process.kill(receiver.pid, 'SIGCONT');
+    await commit;
+  }
+}
+
 /** Both nodes have a cfha.conf, with one setting that a reload changes and one that needs a restart. */
 async function buildRegion({ cluster }: ServersContext): Promise<Cluster> {
   const pair = await cluster({ mode: 'sync' });
@@ -69,9 +84,39 @@ const about = { number: 59, kind: 2, setup: 'servers' } as const;
 export const cases: readonly ServersCase[] = [
   {
     ...about,
-    title: 'postgresql.conf loses its include lines on both nodes',
+    title: 'the primary reloads a postgresql.conf that names no synchronous standby',
+    level: 'release',
     play: async ({ cluster }) => {
       const pair = await cluster({ mode: 'sync' });
+      await pair.replicates();
+      await untilSynchronous(pair);
+      const [path, whole] = [`${pair.data('n1')}/postgresql.conf`, readConfig(pair, 'n1')];
+      const names = await show(pair, 'n1', 'synchronous_standby_names');
+      const template = `${whole.replaceAll(/^include.*\n/gm, '')}synchronous_standby_names = ''\n`;
+      const withLaterLine = `${whole}synchronous_standby_names = ''\n`;
+      for (const text of ['', template, withLaterLine]) {
+        const loaded = await readLoadTime(pair);
+        writeFileSync(path, text);
+        await pair.ask('n1', 'select pg_reload_conf()');
+        await waitUntil('n1 has reloaded', async () => (await readLoadTime(pair)) !== loaded, 20);
+        assert.equal(await show(pair, 'n1', 'synchronous_standby_names'), names);
+        await expectCommitToWait(pair);
+      }
+      await pair.must(8, monitor('n1'));
+      assert.equal(pair.attribute('n2', 'data-status'), 'STREAMING|SYNC');
+      assert.equal(await show(pair, 'n1', 'cfpgsql.config'), path);
+
+      await pair.must(0, ...transition('stop', 'n2'), configure('n2', "synchronous_standby_names = '*'"));
+      await pair.must(0, ...transition('start', 'n2'));
+      assert.equal(await show(pair, 'n2', 'synchronous_standby_names'), '');
+      return 'Commits wait for the standby without a monitor, and a later line in the file prevents no start.';
+    },
+  },
+  {
+    ...about,
+    title: 'postgresql.conf loses its include lines on two servers that run without the agent’s config_file',
+    play: async ({ cluster }) => {
+      const pair = await cluster({ mode: 'sync', parameters: { start_opt: '-c config_file=postgresql.conf' } });
       await pair.replicates();
       await untilSynchronous(pair);
       for (const restarts of [false, true]) {
