@@ -110,6 +110,7 @@ const repeatableSteps: readonly Step['do'][] = [
   'resume summarizer',
   'await primary',
   'restore include lines',
+  'restore config_file',
   'end sessions',
   'kill orphans',
 ];

@@ -216,6 +216,8 @@ export type Snapshot = {
   readonly logicalWait?: readonly string[] | undefined;
   /** The files that exist, but have no include line in the configuration file. Only a recurring monitor reads this. */
   readonly lostIncludes?: readonly IncludedFile[];
+  /** True if the server was started with the agent's config_file, and that is gone. Only a recurring monitor reads this. */
+  readonly lacksAgentConfig?: true;
   /** When the configuration file last changed, in ms since 1970. Only read in mode sync. */
   readonly configChangedAtMs?: number | undefined;
   /** With `lostIncludes`: true if the configuration file ends with a whole line, and has not changed for a while. */

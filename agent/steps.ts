@@ -44,6 +44,8 @@ export type Step =
   | { readonly do: 'include in configuration'; readonly file: IncludedFile }
   /** Adds the lines, and reloads the server only if that has worked. A failure does not fail the action. */
   | { readonly do: 'restore include lines'; readonly files: readonly IncludedFile[]; readonly withoutReload?: true }
+  /** Writes the agent's config_file again. A failure does not fail the action. */
+  | { readonly do: 'restore config_file' }
   | { readonly do: 'remove from configuration'; readonly file: 'rep_mode.conf' | 'logical_wait.conf' }
   | { readonly do: 'make directories' }
   | {

@@ -12,6 +12,7 @@ import {
   changeIncludeLines,
   prepareConfigForStart,
   reloadWholeConfiguration,
+  restoreAgentConfig,
   restoreIncludeLines,
 } from './configuration.ts';
 import { executeFileStep, prepareDirectories } from './files.ts';
@@ -56,6 +57,8 @@ export async function executeStep(step: Step, context: ActionContext, cache: Act
       return changeIncludeLines(step, context);
     case 'restore include lines':
       return restoreIncludeLines(step, context);
+    case 'restore config_file':
+      return restoreAgentConfig(step, context);
     case 'make directories':
       return prepareDirectories(step, context);
     case 'start server':

@@ -105,13 +105,19 @@ async function awaitWriter(context: ActionContext): Promise<FileWriter | undefin
  */
 export async function prepareConfigForStart(step: Step, context: ActionContext): Promise<StepOutcome | undefined> {
   const lost = readLostIncludes(context);
-  const message = (lost.length === 0 ? undefined : await include(lost, context)) ?? writeAgentConfig(context);
+  const message =
+    (lost.length === 0 ? undefined : await include(lost, context)) ??
+    (needsAgentConfig(context.call) ? writeAgentConfig(context) : undefined);
   return message === undefined ? undefined : { failed: buildFailure(step, message) };
+}
+
+export function restoreAgentConfig(step: Step, context: ActionContext): StepOutcome {
+  const message = writeAgentConfig(context);
+  return message === undefined ? {} : { remark: buildFailure(step, message) };
 }
 
 /** Returns why the file could not be written. A file with the right text stays, because the disk may be full. */
 function writeAgentConfig({ call, user }: ActionContext): string | undefined {
-  if (!needsAgentConfig(call)) return undefined;
   const path = buildAgentConfigPath(call);
   const text = formatAgentConfig(call);
   try {

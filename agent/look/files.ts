@@ -16,7 +16,7 @@ import { describeRepModeConf } from '../rules/sync/sync-names.ts';
 import type { ActionContext } from '../context.ts';
 import type { Snapshot } from '../snapshot.ts';
 import type { IncludedFile } from '../steps.ts';
-import { findLostIncludes } from './configuration/includes.ts';
+import { findLostAgentConfig, findLostIncludes } from './configuration/includes.ts';
 import { readPassfile } from './local-connection.ts';
 
 /** Size limits in bytes, far above the usual sizes. */
@@ -30,7 +30,10 @@ type TmpdirFiles = Pick<
 >;
 
 export type ServerFiles = TmpdirFiles &
-  Pick<Snapshot, 'standbySignal' | 'slots' | 'lostIncludes' | 'isConfigSettled' | 'configChangedAtMs'> & {
+  Pick<
+    Snapshot,
+    'standbySignal' | 'slots' | 'lostIncludes' | 'isConfigSettled' | 'lacksAgentConfig' | 'configChangedAtMs'
+  > & {
     readonly pidFile: PidFile | undefined;
     /** The text of the password file. */
     readonly passfile: string;
@@ -48,7 +51,9 @@ export function readServerFiles(context: ActionContext): ServerFiles {
       ...(mode === 'sync' ? { configChangedAtMs: readChangeTimeMs(config) } : {}),
     })),
     ...inTmpdir,
-    ...(restoresIncludes(context.action, context.call) ? findLostIncludes(context, inTmpdir) : {}),
+    ...(restoresIncludes(context.action, context.call)
+      ? { ...findLostIncludes(context, inTmpdir), ...findLostAgentConfig(context) }
+      : {}),
   };
 }
 

@@ -7,9 +7,14 @@ import { readFirstLine } from '../../../lib/host/files/bounded-read.ts';
 import { isMissing, readChangeTimeMs, readText, realPath } from '../../../lib/host/files/disk.ts';
 import { findFileWriter, type FileWriter } from '../../../lib/host/processes/activity.ts';
 import { query, type ConnectionTarget } from '../../../lib/postgres/client/session.ts';
-import { listConfigFiles, UnreadableSettings } from '../../../lib/postgres/settings/config-files.ts';
+import {
+  listConfigFiles,
+  parseServerOptions,
+  UnreadableSettings,
+} from '../../../lib/postgres/settings/config-files.ts';
 import type { ActionContext } from '../../context.ts';
 import type { AgentCall } from '../../invocation.ts';
+import { buildAgentConfigPath } from '../../rules/settings/agent-config.ts';
 import { hasIncludeLine, regionIncludeLine } from '../../rules/settings/include-line.ts';
 import { listIncludedFiles, maxWriterPauseMs, settleMs } from '../../rules/settings/lost-includes.ts';
 import type { Snapshot } from '../../snapshot.ts';
@@ -57,6 +62,16 @@ export function findLostIncludes(
     ];
     if (lostIncludes.length === 0) return {};
     return { lostIncludes, isConfigSettled: text.endsWith('\n') && !hasChangedWithin(config, settleMs) };
+  });
+}
+
+/** Without that file, the server ignores every reload. */
+export function findLostAgentConfig({ call, user }: ActionContext): Pick<Snapshot, 'lacksAgentConfig'> {
+  const path = buildAgentConfigPath(call);
+  return asServiceUser(user, () => {
+    if (!isMissing(path)) return {};
+    const options = parseServerOptions(readText(`${call.parameters.pgdata}/postmaster.opts`) ?? '', 'postmaster.opts');
+    return options['config_file']?.value === path ? { lacksAgentConfig: true } : {};
   });
 }
 

@@ -46,11 +46,19 @@ export function listIncludedFiles(
 
 const workingStates: readonly ServerState[] = ['standby', 'primary', 'full', 'locked'];
 
-/**
- * Puts the repair before the steps of a monitor. A file without the lines may be half written, or have changes that are
- * not meant to apply yet. So the repair reloads the server only if that has already lost the settings.
- */
+/** Puts the repairs before the steps of a monitor. */
 export function restoreIncludesBefore(decision: Decision, context: RuleArguments): Decision {
+  const { lacksAgentConfig, postmaster } = context.snapshot;
+  const withLines = restoreLinesBefore(decision, context);
+  if (lacksAgentConfig !== true || postmaster === undefined) return withLines;
+  return { ...withLines, steps: [{ do: 'restore config_file' }, ...withLines.steps] };
+}
+
+/**
+ * A file without the lines may be half written, or have changes that are not meant to apply yet. So the repair reloads
+ * the server only if that has already lost the settings.
+ */
+function restoreLinesBefore(decision: Decision, context: RuleArguments): Decision {
   const { lostIncludes: files = [] } = context.snapshot;
   if (files.length === 0 || !mayRestore(context)) return decision;
   const restore: Step = { do: 'restore include lines', files };

@@ -106,7 +106,11 @@ export const cases: readonly ServersCase[] = [
       assert.equal(pair.attribute('n2', 'data-status'), 'STREAMING|SYNC');
       assert.equal(await show(pair, 'n1', 'cfpgsql.config'), path);
 
-      await pair.must(0, ...transition('stop', 'n2'), configure('n2', "synchronous_standby_names = '*'"));
+      await pair.must(0, file('n1', 'tmp/cfpgsql.conf', undefined), ...transition('stop', 'n2'));
+      await pair.must(8, monitor('n1'));
+      await waitUntil('n1 goes alone', async () => (await show(pair, 'n1', 'synchronous_standby_names')) === '', 10);
+
+      await pair.does(configure('n2', "synchronous_standby_names = '*'"));
       await pair.must(0, ...transition('start', 'n2'));
       assert.equal(await show(pair, 'n2', 'synchronous_standby_names'), '');
       return 'Commits wait for the standby without a monitor, and a later line in the file prevents no start.';
