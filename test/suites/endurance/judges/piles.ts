@@ -11,7 +11,10 @@ export type Inventory = ReadonlyMap<string, readonly string[]>;
 const plus = (more: number) => (young: number) => young + more;
 const query = (sql: string): string => `runuser -u postgres -- psql -XAtc "${sql}"`;
 const ids = (element: string): string => `echo "$cib" | sed -En 's/.*<(${element}) (.* )?id="([^"]*)".*/\\3/p'`;
-const services = "$(systemctl show --property=MainPID --value 'cfha-*.service' | grep '^[1-9]')";
+
+/** The job of a timer never has the state `running`. It ends by itself, and counts among the processes of cfha. */
+const lastingUnits = "$(systemctl list-units --state=running --plain --no-legend 'cfha-*.service' | cut -d' ' -f1)";
+const services = `$(systemctl show --property=MainPID --value ${lastingUnits} | grep '^[1-9]')`;
 
 /** The record of changes has a file for each command, within its quota. */
 const folders = '/etc/cfha /run/cfha* /var/lib/cfha* /var/log/cfha /tmp /var/tmp /dev/shm';
