@@ -241,6 +241,10 @@ function after(step: Step, s: Snapshot): Snapshot {
       return { ...s, evidence: recovered(s.evidence), preservedWal: undefined };
     case 'restore include lines':
       return after({ do: 'reload server' }, { ...s, lostIncludes: [] });
+    case 'restore config_file': {
+      const { lacksAgentConfig: _, ...restored } = s;
+      return restored;
+    }
     case 'resume replay':
       return answering(s, (answer) => ({ ...answer, pausedWith: undefined }));
     case 'kill orphans': {
