@@ -41,6 +41,18 @@ async function powerOn(stage: Stage, order: readonly string[]): Promise<void> {
   for (const node of order) if (!stage.testbed.isOn(node)) await stage.testbed.power('on', node);
 }
 
+/** A standby that has just returned streams for some seconds before it is synchronous, and may take over. */
+export function onceSynchronous(ending: Ending): Ending {
+  const disrupt: Ending['disrupt'] = async (stage, pair) => {
+    const isSynchronous = async (): Promise<boolean> =>
+      (await stage.look())?.attributes[pair.standby]?.['postgresql-status'] === 'HS:sync';
+    if (!(await isSynchronous())) stage.say(`${pair.standby} is not synchronous yet`);
+    await waitUntil(`${pair.standby} is synchronous`, isSynchronous, 60);
+    await ending.disrupt(stage, pair);
+  };
+  return { ...ending, disrupt };
+}
+
 export const drills: readonly Ending[] = [
   {
     name: 'cfha switchover',

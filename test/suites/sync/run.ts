@@ -2,7 +2,7 @@
 import { caseOf, rowCase, summary } from '../../harness/endings/play.ts';
 import { onTestbed, type RegionCase } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
-import { drills } from './drills.ts';
+import { drills, onceSynchronous } from './drills.ts';
 import { external, externalName } from './external.ts';
 import { playUpstream, upstreamName } from './upstream.ts';
 
@@ -17,7 +17,8 @@ await runSuite<RegionCase>({
   },
   cases: ({ flags }) => {
     if (flags.includes('external')) return [outside];
-    return flags.includes('upstream') ? [upstream] : drills.map((drill) => caseOf({ ...drill, lists: true }));
+    if (flags.includes('upstream')) return [upstream];
+    return drills.map((drill) => caseOf({ ...onceSynchronous(drill), lists: true }));
   },
   play: onTestbed({ name: 'sync', mode: 'sync', from: 'bootstrapped' }),
   summary,
